@@ -25,24 +25,41 @@ func ACLsEnabled(c *policy.Config) bool {
 	return len(on) > 0 && len(off) == 0
 }
 
+func roleArguments(r *ACLRole) table {
+	return table{
+		arg("description", &r.Description, asValue),
+		arg("operate", &r.Operate, namesOfKinds("resource", operable...)),
+	}
+}
+
+func permissionArguments(p *Permission) table {
+	return table{
+		arg("xpath", &p.XPath, asValue).inSummary(),
+		arg("reference", &p.Reference, asValue).inSummary(),
+		arg("object-type", &p.ObjectType, asValue).inSummary(),
+		arg("attribute", &p.Attribute, asValue).inSummary(),
+		arg("description", &p.Description, asValue),
+	}
+}
+
+func subjectArguments(s *ACLSubject) table { return table{arg("name", &s.Account, asValue)} }
+
 // aclRole reads a role: what its holders may see and change.
 func (d *decoder) aclRole(b instance) {
-	role := ACLRole{Name: b.name, Description: b.text("description"), Pos: posOf(b.head())}
-	if b.attr("operate") != nil {
-		role.Operate = b.members("operate", operable, "resource")
-	}
+	role := ACLRole{Name: b.name, Pos: posOf(b.head())}
+	roleArguments(&role).read(b.block)
 	for _, p := range b.blocks("permission") {
 		if !p.labels("read|write|deny") {
 			continue
 		}
-		perm := Permission{Kind: p.label(0), XPath: p.text("xpath"), Reference: p.text("reference"), ObjectType: p.text("object-type"), Attribute: p.text("attribute")}
+		perm := Permission{Kind: p.label(0)}
+		permissionArguments(&perm).read(p)
 		if !slices.Contains([]string{"read", "write", "deny"}, perm.Kind) {
 			d.errorf(p.LabelRanges[0], syntax.WrongPermission, "Wrong permission", "a permission must be \"read\", \"write\" or \"deny\", not %q", perm.Kind)
 		}
 		if count(perm.XPath != "", perm.Reference != "", perm.ObjectType != "") != 1 {
 			d.errorf(p.head(), syntax.WrongPermission, "Wrong permission", "a permission needs exactly one of xpath, reference and object-type")
 		}
-		perm.Description = p.text("description")
 		p.done()
 		role.Permissions = append(role.Permissions, perm)
 		d.permissions[role.Name] = append(d.permissions[role.Name], p.head())
@@ -53,7 +70,8 @@ func (d *decoder) aclRole(b instance) {
 
 // aclSubject reads a user or a group of users.
 func (d *decoder) aclSubject(b instance) {
-	s := ACLSubject{Name: b.name, Account: b.text("name"), Group: b.Type == "acl_group", Pos: posOf(b.head())}
+	s := ACLSubject{Name: b.name, Group: b.Type == "acl_group", Pos: posOf(b.head())}
+	subjectArguments(&s).read(b.block)
 	if a := b.attr("roles"); a == nil {
 		d.errorf(b.head(), syntax.MissingArgument, "Missing argument", "%s needs roles = [name, …]", article(b.Type))
 	} else {

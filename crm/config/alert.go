@@ -31,16 +31,44 @@ func selectable(kind string) []string {
 // Posts says whether an alert's recipients are web addresses. These are never shown.
 func (a Alert) Posts() bool { return a.Kind == "webhook" || a.Kind == "otlp" }
 
+// alertArguments depend on the kind of the alert. They exclude url and secret, which may refer to secrets.
+func alertArguments(a *Alert) table {
+	t := table{arg("description", &a.Description, asValue)}
+	switch a.Kind {
+	case "script":
+		t = append(t, arg("path", &a.Path, required(asValue, `"/etc/holdfast/alert.sh"`)))
+	case "mail":
+		t = append(t,
+			arg("to", &a.To, required(asValue, `"ops@example.com"`)),
+			arg("from", &a.From, asValue),
+			arg("smtp", &a.SMTP, required(asValue, `"smtp.example.com:587"`)),
+		)
+	}
+	return t
+}
+
+// selectionArguments choose the events of an alert.
+func selectionArguments(a *Alert) table {
+	return table{
+		arg("select", &a.Select, asList),
+		arg("select-attributes", &a.SelectAttributes, asList),
+	}
+}
+
+func recipientArguments(r *Recipient) table {
+	return table{arg("description", &r.Description, asValue)}
+}
+
 // alert reads an alert.
 func (d *decoder) alert(b instance) {
 	a := Alert{Name: b.name, Kind: b.label(0), Pos: posOf(b.head())}
+	if kinds := []string{"script", "mail", "webhook", "otlp"}; !slices.Contains(kinds, a.Kind) {
+		d.errorf(b.LabelRanges[0], syntax.UnknownArgument, "Unknown alert", "there is no alert %q.%s", a.Kind, orKnown(a.Kind, kinds))
+		return
+	}
+	alertArguments(&a).read(b.block)
 	switch a.Kind {
-	case "script":
-		a.Path = b.required("path", `"/etc/holdfast/alert.sh"`)
 	case "mail":
-		a.To = b.required("to", `"ops@example.com"`)
-		a.SMTP = b.required("smtp", `"smtp.example.com:587"`)
-		a.From = b.text("from")
 		d.mailAddress(b.block, "to", a.To)
 		d.mailAddress(b.block, "from", a.From)
 	case "webhook":
@@ -57,23 +85,20 @@ func (d *decoder) alert(b instance) {
 		if strings.HasSuffix(a.URL, "/v1/traces") || strings.HasSuffix(a.URL, "/v1/logs") {
 			d.errorf(b.Body.Attributes["url"].Expr.Range(), syntax.WrongValue, "Wrong address", "url must be the collector's base address; /v1/traces and /v1/logs are appended automatically")
 		}
-	default:
-		d.errorf(b.LabelRanges[0], syntax.UnknownArgument, "Unknown alert", "there is no alert %q.%s", a.Kind, orKnown(a.Kind, []string{"script", "mail", "webhook", "otlp"}))
-		return
 	}
-	a.Select = b.texts("select")
+	selectionArguments(&a).read(b.block)
 	for _, s := range a.Select {
 		if known := selectable(a.Kind); !slices.Contains(known, s) {
 			d.errorf(b.Body.Attributes["select"].Expr.Range(), syntax.WrongValue, "Wrong value", "%q is not an event type for this alert.%s", s, orKnown(s, known))
 		}
 	}
-	a.SelectAttributes = b.texts("select-attributes")
 	a.Params, a.Meta = d.alertSets(b.block, a.Name)
 	for _, r := range b.blocks("recipient") {
 		if !r.labels("VALUE") {
 			continue
 		}
-		to := Recipient{Value: r.label(0), Description: r.text("description")}
+		to := Recipient{Value: r.label(0)}
+		recipientArguments(&to).read(r)
 		if a.Kind == "mail" && !onOneLine(to.Value) {
 			d.errorf(r.LabelRanges[0], syntax.WrongValue, "Wrong address", "a mail address must be a single line")
 		}
@@ -82,7 +107,6 @@ func (d *decoder) alert(b instance) {
 		r.done()
 		a.Recipients = append(a.Recipients, to)
 	}
-	a.Description = b.text("description")
 	b.done()
 	d.out.Alerts = append(d.out.Alerts, a)
 }

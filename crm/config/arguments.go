@@ -2,7 +2,6 @@ package config
 
 import (
 	"math"
-	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -74,16 +73,7 @@ func (d *decoder) checkDuration(s scalar, name string, iso bool) time.Duration {
 }
 
 // score reads an argument that is a score.
-func (b *block) score(name string) string { return b.checked(name, scoreCheck(name)) }
-
-// checked is the text of an argument. The check sees it if it is there.
-func (b *block) checked(name string, check func(*decoder, scalar)) string {
-	s, ok := b.scalarOf(name)
-	if ok {
-		check(b.d, s)
-	}
-	return s.text
-}
+func (b *block) score(name string) string { return asScore.read(b, name) }
 
 func (d *decoder) checkScore(s scalar, name string) {
 	if !static.IsScore(s.text) {
@@ -92,7 +82,7 @@ func (d *decoder) checkScore(s scalar, name string) {
 }
 
 // boolean reads true or false and keeps its text.
-func (b *block) boolean(name string) string { return b.checked(name, kindCheck(name, isBoolean)) }
+func (b *block) boolean(name string) string { return asBoolean.read(b, name) }
 
 // isTrue reads true or false as a bool; absent is false.
 func (b *block) isTrue(name string) bool {
@@ -125,13 +115,7 @@ func (b *block) integer(name string, def, low, high int) int {
 }
 
 // word reads one of a few words.
-func (b *block) word(name string, words ...string) string {
-	return b.checked(name, func(d *decoder, s scalar) {
-		if !slices.Contains(words, s.text) {
-			d.notOneOf(s, name, words)
-		}
-	})
-}
+func (b *block) word(name string, words ...string) string { return oneOf(words...).read(b, name) }
 
 // roles maps every accepted name of a role to the one that is printed.
 var roles = map[string]string{

@@ -197,7 +197,7 @@ func (d *decoder) attachment(b *block) (a Attachment, ok bool) {
 	}
 	b.done()
 	for _, entry := range entries {
-		e := nodefile.Entry{Name: strings.Join(entry.Labels, "/"), Mode: cmp.Or(entry.fileMode(), 0o644)}
+		e := nodefile.Entry{Name: strings.Join(entry.Labels, "/"), Mode: cmp.Or(entry.fileMode("mode"), 0o644)}
 		if e.Content, ok = d.attachedContent(entry); !ok {
 			return a, false
 		}

@@ -16,6 +16,47 @@ import (
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
+// asPort is a TCP or UDP port.
+var asPort = between(1, 65535)
+
+func clusterArguments(c *Cluster) table {
+	return table{
+		arg("fence-test", &c.FenceTest, scalarType((*block).fenceTest, time.Duration.String, quoted).writtenBy((*writer).duration)),
+		arg("health-port", &c.HealthPort, asPort),
+		arg("metrics-port", &c.MetricsPort, asPort),
+		arg("disk-warning", &c.DiskWarning, between(1, 100)),
+		arg("pressure-warning", &c.PressureWarning, between(1, 100)),
+		arg("remote-access", &c.NoRemoteAccess, asFalse),
+		arg("remote-names", &c.RemoteNames, asList.readBy((*block).remoteHosts)),
+	}
+}
+
+func networkArguments(n *Network) table {
+	return table{
+		arg("port", &n.Port, betweenOr(1, 65535, DefaultPort).writtenBy((*writer).integer)).inSummary(),
+		arg("priority", &n.Priority, between(0, math.MaxInt16)).inSummary(),
+	}
+}
+
+func quorumArguments(c *Cluster) table {
+	return table{arg("last-man-standing", &c.KeepVotes, asFalse)}
+}
+
+func watchdogArguments(w *Watchdog) table {
+	return table{
+		arg("device", &w.Device, asText).inSummary(),
+		arg("timeout", &w.Timeout, asDuration.readBy((*block).watchdogTimeout)).inSummary(),
+	}
+}
+
+func nodeArguments(n *policy.Node) table {
+	return table{
+		arg("type", &n.Type, oneOf("member", "remote").readBy((*block).nodeType)),
+		arg("kind", &n.Kind, oneOf(policy.KindRemote).readBy((*block).nodeKind)),
+		arg("score", &n.Score, asScore),
+	}
+}
+
 // cluster reads the cluster block.
 func (d *decoder) cluster(b instance) {
 	if d.clusterAt.Filename != "" {
@@ -29,29 +70,32 @@ func (d *decoder) cluster(b instance) {
 		d.errorf(b.LabelRanges[0], syntax.WrongName, "Wrong name", "%q cannot be the name of a cluster; use letters, digits, _ - and .", c.Name)
 	}
 	d.failureTimeout(b.block)
-	d.fenceTest(b.block)
-	d.monitoring(b.block)
-	d.remoteAccess(b.block)
+	clusterArguments(c).read(b.block)
+	if c.MetricsPort != 0 && c.MetricsPort == c.HealthPort {
+		d.errorf(b.Body.Attributes["metrics-port"].Expr.Range(), syntax.WrongValue, "Wrong port", "metrics-port = %d is the same as health-port: use different ports", c.MetricsPort)
+	}
 	d.networks(b.block)
 	if q := b.one("quorum"); q != nil {
 		d.quorum(q)
 	}
 	if w := b.one("watchdog"); w != nil {
-		c.Watchdog = d.watchdog(w)
+		c.Watchdog = &Watchdog{Pos: posOf(w.head())}
+		watchdogArguments(c.Watchdog).read(w)
+		c.Watchdog.Device = cmp.Or(c.Watchdog.Device, DefaultWatchdogDevice)
+		w.done()
 	}
 	b.done()
 }
 
-// fenceTest reads fence-test, how often the cluster tests by itself whether each
-// node can be fenced.
-func (d *decoder) fenceTest(b *block) {
-	text, v := b.duration("fence-test", true)
+// fenceTest reads how often the cluster tests whether each node can be fenced.
+func (b *block) fenceTest(name string) time.Duration {
+	text, v := b.duration(name, true)
 	if text != "" && v < MinFenceTest {
-		d.errorf(b.Body.Attributes["fence-test"].Expr.Range(), syntax.WrongValue, "Wrong duration",
+		b.d.errorf(b.Body.Attributes[name].Expr.Range(), syntax.WrongValue, "Wrong duration",
 			"fence-test = %q is too frequent: an interval shorter than %s would keep the fence devices busy with tests", text, MinFenceTest)
-		return
+		return 0
 	}
-	d.out.Cluster.FenceTest = v
+	return v
 }
 
 // usualFailureTimeout is more than any network needs. A longer one is mostly a unit of time mistyped.
@@ -94,8 +138,7 @@ func (d *decoder) networks(b *block) {
 		if i := slices.IndexFunc(all, func(o Network) bool { return o.Name == net.Name }); i >= 0 {
 			d.errorf(n.LabelRanges[0], syntax.DuplicateName, "Duplicate name", "the network %q is already defined in line %d", net.Name, all[i].Pos.Line)
 		}
-		net.Port = n.integer("port", DefaultPort, 1, 65535)
-		net.Priority = n.integer("priority", 0, 0, math.MaxInt16)
+		networkArguments(&net).read(n)
 		n.done()
 		if len(all) == maxNetworks {
 			d.errorf(n.head(), syntax.TooLarge, "Too many networks", "a cluster can have at most %d networks", maxNetworks)
@@ -116,33 +159,42 @@ func (d *decoder) quorum(b *block) {
 		}
 	}
 	b.word("policy", "majority")
-	d.out.Cluster.KeepVotes = policy.IsFalse(b.boolean("last-man-standing"))
+	quorumArguments(&d.out.Cluster).read(b)
 	b.done()
 }
 
-func (d *decoder) watchdog(b *block) *Watchdog {
-	w := &Watchdog{Device: cmp.Or(b.text("device"), DefaultWatchdogDevice), Timeout: DefaultWatchdogTimeout, Pos: posOf(b.head())}
-	if text, v := b.duration("timeout", true); text != "" {
-		w.Timeout = v
-		if v < time.Second || v%time.Second != 0 {
-			d.errorf(b.Body.Attributes["timeout"].Expr.Range(), syntax.WrongValue, "Wrong duration", "the watchdog timeout must be a whole number of seconds, and at least 1s")
-		}
+func (b *block) watchdogTimeout(name string) time.Duration {
+	text, v := b.duration(name, true)
+	if text == "" {
+		return DefaultWatchdogTimeout
 	}
-	b.done()
-	return w
+	if v < time.Second || v%time.Second != 0 {
+		b.d.errorf(b.Body.Attributes[name].Expr.Range(), syntax.WrongValue, "Wrong duration", "the watchdog timeout must be a whole number of seconds, and at least 1s")
+	}
+	return v
+}
+
+// nodeType stores a guest as Pacemaker does: as a remote node with a connection resource. Only simulations accept either.
+func (b *block) nodeType(name string) string {
+	if typ := b.word(name, "member", "remote", "guest"); typ != "guest" {
+		return typ
+	}
+	return "remote"
+}
+
+// nodeKind returns "" for the default kind.
+func (b *block) nodeKind(name string) string {
+	if b.word(name, "cluster", policy.KindRemote) == policy.KindRemote {
+		return policy.KindRemote
+	}
+	return ""
 }
 
 // member reads a node block.
 func (d *decoder) member(b instance) {
 	n := policy.Node{ID: cmp.Or(b.text("id"), b.name), Name: b.name, Pos: posOf(b.head())}
 	m := Member{Name: b.name, Pos: n.Pos}
-	if n.Type = b.word("type", "member", "remote", "guest"); n.Type == "guest" {
-		n.Type = "remote" // Pacemaker's form, with a connection resource: only for simulations
-	}
-	if b.word("kind", "cluster", policy.KindRemote) == policy.KindRemote {
-		n.Kind = policy.KindRemote
-	}
-	n.Score = b.score("score")
+	nodeArguments(&n).read(b.block)
 	if votes := b.integer("votes", 1, 0, math.MaxInt16); votes != 1 {
 		d.absent(b.Body.Attributes["votes"].NameRange, "weighting of votes", "every node has one vote")
 	}
@@ -194,25 +246,24 @@ var remoteHost = sync.OnceValue(func() *regexp.Regexp {
 	return regexp.MustCompile(`^([a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?\.)*[a-z]([a-z0-9-]{0,61}[a-z0-9])?$`)
 })
 
-// remoteAccess reads whether, and under which further names, nodes serve HTTPS for people.
-func (d *decoder) remoteAccess(b *block) {
-	c := &d.out.Cluster
-	c.NoRemoteAccess = policy.IsFalse(b.boolean("remote-access"))
-	names := b.texts("remote-names")
-	if len(names) > maxRemoteNames {
-		d.errorf(b.rangeOf("remote-names"), syntax.TooLarge, "Too many names", "remote-names has %d entries; at most %d are possible", len(names), maxRemoteNames)
-		return
+// remoteHosts reads the additional host names and addresses under which nodes serve HTTPS.
+func (b *block) remoteHosts(name string) (out []string) {
+	texts := b.texts(name)
+	if len(texts) > maxRemoteNames {
+		b.d.errorf(b.rangeOf(name), syntax.TooLarge, "Too many names", "remote-names has %d entries; at most %d are possible", len(texts), maxRemoteNames)
+		return nil
 	}
-	for _, written := range names {
-		name := strings.ToLower(strings.TrimSuffix(written, "."))
-		if a, err := netip.ParseAddr(name); err == nil && a.Zone() == "" && !a.IsUnspecified() && !a.IsMulticast() {
-			name = a.Unmap().String()
-		} else if len(name) > 253 || !remoteHost().MatchString(name) {
-			d.errorf(b.rangeOf("remote-names"), syntax.WrongName, "Wrong name", "%q in remote-names is neither a host name nor the address of one host; write it without https://, port or prefix length", written)
+	for _, written := range texts {
+		host := strings.ToLower(strings.TrimSuffix(written, "."))
+		if a, err := netip.ParseAddr(host); err == nil && a.Zone() == "" && !a.IsUnspecified() && !a.IsMulticast() {
+			host = a.Unmap().String()
+		} else if len(host) > 253 || !remoteHost().MatchString(host) {
+			b.d.errorf(b.rangeOf(name), syntax.WrongName, "Wrong name", "%q in remote-names is neither a host name nor the address of one host; write it without https://, port or prefix length", written)
 			continue
 		}
-		if !slices.Contains(c.RemoteNames, name) {
-			c.RemoteNames = append(c.RemoteNames, name)
+		if !slices.Contains(out, host) {
+			out = append(out, host)
 		}
 	}
+	return out
 }

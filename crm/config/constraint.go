@@ -10,6 +10,49 @@ import (
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
+var asOrderKind = oneOf("Mandatory", "Optional", "Serialize")
+
+func locationArguments(l *policy.Location) table {
+	return table{arg("resource-discovery", &l.Discovery, oneOf("always", "never", "exclusive"))}
+}
+
+func colocationArguments(c *policy.Colocation) table {
+	return table{
+		arg("resource-instance", &c.ResourceInstance, asValue),
+		arg("with-instance", &c.WithInstance, asValue),
+		arg("score", &c.Score, asScore),
+		arg("node-attribute", &c.NodeAttribute, asValue),
+		arg("influence", &c.Influence, asBoolean),
+	}
+}
+
+func orderArguments(o *policy.Order) table {
+	return table{
+		arg("first-instance", &o.FirstInstance, asValue),
+		arg("then-instance", &o.ThenInstance, asValue),
+		arg("kind", &o.Kind, asOrderKind),
+		arg("score", &o.Score, asScore),
+		arg("symmetrical", &o.Symmetrical, asBoolean),
+		arg("require-all", &o.RequireAll, asBoolean),
+	}
+}
+
+func ticketArguments(t *policy.Ticket) table {
+	return table{arg("loss-policy", &t.LossPolicy, oneOf("stop", "demote", "fence", "freeze"))}
+}
+
+func setArguments(s *policy.ResourceSet) table {
+	return table{
+		arg("sequential", &s.Sequential, asBoolean),
+		arg("require-all", &s.RequireAll, asBoolean),
+		arg("ordering", &s.Ordering, oneOf("group", "listed")),
+		arg("action", &s.Action, oneOf(actions...)),
+		arg("role", &s.Role, asRole),
+		arg("score", &s.Score, asScore),
+		arg("kind", &s.Kind, asOrderKind),
+	}
+}
+
 // location reads a location: which nodes a resource prefers, avoids or shuns.
 func (d *decoder) location(b instance) {
 	l := policy.Location{ID: b.name, Pos: posOf(b.head())}
@@ -40,7 +83,7 @@ func (d *decoder) location(b instance) {
 		d.warnf(rules[1].DefRange(), syntax.WithoutEffect, "Rule without effect", "only the first rule of a location is used: move this rule to a separate location")
 	}
 	l.Role = cmp.Or(b.role("role"), l.Role)
-	l.Discovery = b.word("resource-discovery", "always", "never", "exclusive")
+	locationArguments(&l).read(b.block)
 	b.done()
 	d.addLocation(l)
 }
@@ -89,15 +132,12 @@ func (d *decoder) colocation(b instance) {
 	// A literal name cannot have a role behind it, so roles and actions have arguments of their own too.
 	c.ResourceRole = cmp.Or(b.role("resource-role"), c.ResourceRole)
 	c.WithRole = cmp.Or(b.role("with-role"), c.WithRole)
-	c.ResourceInstance, c.WithInstance = b.text("resource-instance"), b.text("with-instance")
 	if okResource && okWith {
 		d.notSelf(with, resource.text, resource.means)
 	}
 	c.Sets = d.sets(b.block, b.name)
 	d.pairOrSets(b.block, "resource", "with", len(c.Sets))
-	c.Score = b.score("score")
-	c.NodeAttribute = b.text("node-attribute")
-	c.Influence = b.boolean("influence")
+	colocationArguments(&c).read(b.block)
 	b.done()
 	d.addColocation(c)
 }
@@ -124,7 +164,6 @@ func (d *decoder) order(b instance) {
 	}
 	o.FirstAction = cmp.Or(b.word("first-action", actions...), o.FirstAction)
 	o.ThenAction = cmp.Or(b.word("then-action", actions...), o.ThenAction)
-	o.FirstInstance, o.ThenInstance = b.text("first-instance"), b.text("then-instance")
 	if okFirst && okThen {
 		d.notSelf(then, first.text, first.means)
 		if o.ThenAction == "" && o.FirstAction != "" && o.FirstAction != "start" {
@@ -134,10 +173,7 @@ func (d *decoder) order(b instance) {
 	}
 	o.Sets = d.sets(b.block, b.name)
 	d.pairOrSets(b.block, "first", "then", len(o.Sets))
-	o.Kind = b.word("kind", "Mandatory", "Optional", "Serialize")
-	o.Score = b.score("score")
-	o.Symmetrical = b.boolean("symmetrical")
-	o.RequireAll = b.boolean("require-all")
+	orderArguments(&o).read(b.block)
 	b.done()
 	d.addOrder(o)
 }
@@ -145,7 +181,8 @@ func (d *decoder) order(b instance) {
 // ticket reads a ticket constraint.
 func (d *decoder) ticket(b instance) {
 	t := policy.Ticket{ID: b.name, Pos: posOf(b.head())}
-	t.Ticket = b.ticketName(b.required("ticket", `"app"`))
+	t.Ticket = b.required("ticket", `"app"`)
+	b.checkTicketName(t.Ticket)
 	if r, ok := d.ref(b.block, "resource"); ok && d.noAction(r) {
 		t.Resource, t.ResourceRole = r.means, r.role
 	}
@@ -154,17 +191,16 @@ func (d *decoder) ticket(b instance) {
 	if count(b.Body.Attributes["resource"] != nil, len(b.blocks("set")) > 0) != 1 {
 		d.errorf(b.head(), syntax.WrongBlock, "Wrong ticket", "a ticket needs either a resource or set {} blocks")
 	}
-	t.LossPolicy = b.word("loss-policy", "stop", "demote", "fence", "freeze")
+	ticketArguments(&t).read(b.block)
 	b.done()
 	d.out.Policy.Constraints = append(d.out.Policy.Constraints, policy.Constraint{Ticket: &t})
 }
 
-// ticketName checks the value of the argument "ticket". An invalid name is only a warning, because earlier releases stored any name.
-func (b *block) ticketName(name string) string {
+// checkTicketName checks the value of the argument "ticket". An invalid name is only a warning, because earlier releases stored any name.
+func (b *block) checkTicketName(name string) {
 	if name != "" && !policy.ValidTicketName(name) {
 		b.d.warnf(b.rangeOf("ticket"), syntax.WrongName, "Wrong name", "ticket %.40q cannot be granted: use at most 200 letters, digits, _ - . and : in its name", name)
 	}
-	return name
 }
 
 // sets reads the set blocks of a constraint.
@@ -188,13 +224,7 @@ func (d *decoder) set(b *block, id string) policy.ResourceSet {
 	if b.Body.Attributes["resources"] != nil && len(set.Resources) == 0 && !d.found.HasErrors() {
 		d.errorf(b.head(), syntax.MissingArgument, "Empty set", "a set needs at least one resource")
 	}
-	set.Sequential = b.boolean("sequential")
-	set.RequireAll = b.boolean("require-all")
-	set.Ordering = b.word("ordering", "group", "listed")
-	set.Action = b.word("action", actions...)
-	set.Role = b.role("role")
-	set.Score = b.score("score")
-	set.Kind = b.word("kind", "Mandatory", "Optional", "Serialize")
+	setArguments(&set).read(b)
 	b.done()
 	return set
 }

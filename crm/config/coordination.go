@@ -5,11 +5,41 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"github.com/holdfast-ha/holdfast/crm/internal/language/syntax"
 	"github.com/holdfast-ha/holdfast/crm/internal/store/settings"
 	"github.com/holdfast-ha/holdfast/internal/bytesize"
 )
+
+func coordinationArguments(c *settings.Coordination) table {
+	nameServers := func(b *block, name string) []string { return b.nameServers(name, c.Listen) }
+	return slices.Concat(table{
+		arg("listen", &c.Listen, asList.readBy((*block).loopbacks)),
+		arg("dns", &c.DNS, asList.readBy(nameServers)),
+		arg("domain", &c.Domain, asText.readBy((*block).domain)),
+	}, limitArguments(&c.Limits), table{
+		arg("max-request-size", &c.MaxRequestSize, sizeBetween(settings.DefaultRequestLimit, settings.MaxRequestLimit)),
+		arg("max-txn-ops", &c.MaxTxnOps, between(settings.DefaultTxnLimit, settings.MaxTxnLimit)),
+		arg("max-leases", &c.MaxLeases, between(1, 500_000)),
+		arg("max-watches", &c.MaxWatches, between(1, 1_000_000)),
+		arg("history", &c.History, scalarType((*block).historySeconds, secondsText, quoted)),
+	})
+}
+
+// limitArguments apply to the whole store and to each space.
+func limitArguments(l *settings.Limits) table {
+	writeRate := func(b *block, name string) int64 { return int64(b.integer(name, 0, 1, 1_000_000)) }
+	return table{
+		arg("quota", &l.Quota, sizeBetween(settings.MinQuota, settings.MaxQuota)),
+		arg("writes-per-second", &l.WritesPerSecond, scalarType(writeRate, numberText, plainText)),
+		arg("bytes-per-second", &l.BytesPerSecond, sizeBetween(1<<10, 1<<30)),
+	}
+}
+
+func spaceArguments(s *settings.Space) table {
+	return append(limitArguments(&s.Limits), arg("clients", &s.Clients, asList))
+}
 
 // coordination reads the block that opens the store for applications.
 func (d *decoder) coordination(b instance) {
@@ -17,8 +47,8 @@ func (d *decoder) coordination(b instance) {
 		d.errorf(b.head(), syntax.WrittenTwice, "Duplicate block", "only one coordination block is allowed; the first is at %s:%d", first.File, first.Line)
 		return
 	}
-	c := &settings.Coordination{Listen: d.loopbacks(b.block), Limits: d.storeLimits(b.block), Capacity: d.storeCapacity(b.block)}
-	c.DNS, c.Domain = d.nameServers(b.block, c.Listen), d.domain(b.block)
+	c := &settings.Coordination{}
+	coordinationArguments(c).read(b.block)
 	if inner := b.one("zookeeper"); inner != nil && inner.labels() {
 		c.ZooKeeper = d.zooKeeper(inner, c)
 	}
@@ -39,13 +69,13 @@ func (d *decoder) coordination(b instance) {
 }
 
 // loopbacks reads where clients need no certificate. Any other address would open the store to the network.
-func (d *decoder) loopbacks(b *block) (out []string) {
-	for _, text := range b.texts("listen") {
+func (b *block) loopbacks(name string) (out []string) {
+	for _, text := range b.texts(name) {
 		switch a, err := netip.ParseAddrPort(text); {
 		case err != nil || a.Port() == 0:
-			d.errorf(b.rangeOf("listen"), syntax.WrongValue, "Wrong address", "%q is not an address with a port; write for example \"127.0.0.1:2379\"", text)
+			b.d.errorf(b.rangeOf(name), syntax.WrongValue, "Wrong address", "%q is not an address with a port; write for example \"127.0.0.1:2379\"", text)
 		case !a.Addr().IsLoopback():
-			d.errorf(b.rangeOf("listen"), syntax.WrongValue, "Wrong address", "%q is not a loopback address; for clients on other machines, add an etcd block with tls-port, or with port and allow", text)
+			b.d.errorf(b.rangeOf(name), syntax.WrongValue, "Wrong address", "%q is not a loopback address; for clients on other machines, add an etcd block with tls-port, or with port and allow", text)
 		case !slices.Contains(out, a.String()):
 			out = append(out, a.String())
 		}
@@ -54,17 +84,17 @@ func (d *decoder) loopbacks(b *block) (out []string) {
 }
 
 // nameServers reads where DNS is answered. Two sockets can not share an address, so none may overlap another.
-func (d *decoder) nameServers(b *block, listen []string) (out []string) {
-	for _, text := range b.texts("dns") {
+func (b *block) nameServers(name string, listen []string) (out []string) {
+	for _, text := range b.texts(name) {
 		a, err := netip.ParseAddrPort(text)
 		a = netip.AddrPortFrom(a.Addr().Unmap(), a.Port())
 		taken := slices.Concat(listen, out)
 		switch i := slices.IndexFunc(taken, func(other string) bool { return overlap(a, netip.MustParseAddrPort(other)) }); {
 		case err != nil || a.Port() == 0 || a.Addr().IsMulticast():
-			d.errorf(b.rangeOf("dns"), syntax.WrongValue, "Wrong address", "%q is not an address with a port; write for example \"127.0.0.1:53\"", text)
+			b.d.errorf(b.rangeOf(name), syntax.WrongValue, "Wrong address", "%q is not an address with a port; write for example \"127.0.0.1:53\"", text)
 		case slices.Contains(out, a.String()):
 		case i >= 0:
-			d.errorf(b.rangeOf("dns"), syntax.WrongValue, "Wrong address", "cannot listen on both %q and %q; remove one, or give it another port", text, taken[i])
+			b.d.errorf(b.rangeOf(name), syntax.WrongValue, "Wrong address", "cannot listen on both %q and %q; remove one, or give it another port", text, taken[i])
 		default:
 			out = append(out, a.String())
 		}
@@ -77,18 +107,19 @@ func overlap(a, b netip.AddrPort) bool {
 	return a.Port() == b.Port() && x.Is4() == y.Is4() && (x == y || x.IsUnspecified() || y.IsUnspecified())
 }
 
-func (d *decoder) domain(b *block) string {
-	written := b.text("domain")
-	name := strings.ToLower(strings.TrimSuffix(written, "."))
-	if written != "" && (len(name) > settings.MaxDomain || !remoteHost().MatchString(name)) {
-		d.errorf(b.rangeOf("domain"), syntax.WrongName, "Wrong name", "%q is not a domain of at most %d characters; write for example \"prod.internal\"", written, settings.MaxDomain)
+func (b *block) domain(name string) string {
+	written := b.text(name)
+	domain := strings.ToLower(strings.TrimSuffix(written, "."))
+	if written != "" && (len(domain) > settings.MaxDomain || !remoteHost().MatchString(domain)) {
+		b.d.errorf(b.rangeOf(name), syntax.WrongName, "Wrong name", "%q is not a domain of at most %d characters; write for example \"prod.internal\"", written, settings.MaxDomain)
 		return ""
 	}
-	return name
+	return domain
 }
 
 func (d *decoder) space(b *block, earlier []settings.Space) settings.Space {
-	s := settings.Space{Prefix: b.label(0), Limits: d.storeLimits(b), Clients: b.texts("clients")}
+	s := settings.Space{Prefix: b.label(0)}
+	spaceArguments(&s).read(b)
 	if s.Prefix == "" {
 		d.errorf(b.LabelRanges[0], syntax.WrongName, "Wrong name", "a space needs a prefix, such as \"/service/\"")
 	} else if i := slices.IndexFunc(earlier, s.Overlaps); i >= 0 {
@@ -98,13 +129,17 @@ func (d *decoder) space(b *block, earlier []settings.Space) settings.Space {
 	return s
 }
 
-func (d *decoder) storeLimits(b *block) settings.Limits {
-	return settings.Limits{
-		Quota:           b.size("quota", settings.MinQuota, settings.MaxQuota),
-		WritesPerSecond: int64(b.integer("writes-per-second", 0, 1, 1_000_000)),
-		BytesPerSecond:  b.size("bytes-per-second", 1<<10, 1<<30),
+func (b *block) historySeconds(name string) int64 {
+	text, history := b.duration(name, false)
+	if text != "" && (history < time.Second || history%time.Second != 0) {
+		b.d.errorf(b.rangeOf(name), syntax.WrongValue, "Wrong duration", "history must be a positive number of whole seconds; omit it to keep changes while there is room")
 	}
+	return int64(history / time.Second)
 }
+
+func numberText(n int64) string { return strconv.FormatInt(n, 10) }
+
+func secondsText(n int64) string { return numberText(n) + "s" }
 
 // size reads an amount of data; 0 if there is none.
 func (b *block) size(name string, low, high int64) int64 {
@@ -117,53 +152,20 @@ func (b *block) size(name string, low, high int64) int64 {
 	return int64(n)
 }
 
-// limitTexts passes the limits that are set to put, sizes with quotes around them.
-func limitTexts(l settings.Limits, quote func(string) string, put func(name, value string)) {
-	if l.Quota != 0 {
-		put("quota", quote(bytesize.Text(l.Quota)))
-	}
-	if l.WritesPerSecond != 0 {
-		put("writes-per-second", strconv.FormatInt(l.WritesPerSecond, 10))
-	}
-	if l.BytesPerSecond != 0 {
-		put("bytes-per-second", quote(bytesize.Text(l.BytesPerSecond)))
-	}
-}
-
 func (w *writer) coordination(c *settings.Coordination) {
 	if c == nil {
 		return
 	}
 	w.open("coordination")
-	if len(c.Listen) > 0 {
-		w.raw("listen", textList(c.Listen))
-	}
-	if len(c.DNS) > 0 {
-		w.raw("dns", textList(c.DNS))
-	}
-	if c.Domain != "" {
-		w.raw("domain", quoted(c.Domain))
-	}
-	limitTexts(c.Limits, quoted, w.raw)
-	capacityTexts(c.Capacity, quoted, w.raw)
+	coordinationArguments(c).write(w)
 	for _, s := range c.Spaces {
-		w.open("space", s.Prefix)
-		limitTexts(s.Limits, quoted, w.raw)
-		if len(s.Clients) > 0 {
-			w.raw("clients", textList(s.Clients))
-		}
-		w.close()
+		w.block(spaceArguments(&s), "space", s.Prefix)
 	}
 	if c.Etcd != nil {
-		w.open("etcd")
-		etcdTexts(c.Etcd, quoted, textList, w.raw)
-		w.close()
+		w.block(etcdArguments(c.Etcd), "etcd")
 	}
 	if c.ZooKeeper != nil {
-		w.open("zookeeper")
-		zooKeeperTexts(c.ZooKeeper, quoted, w.raw)
-		w.zooKeeperAccess(c)
-		w.close()
+		w.zooKeeper(c)
 	}
 	w.close()
 }
@@ -174,23 +176,15 @@ func (l *listing) coordination() {
 		return
 	}
 	o := l.add("coordination", "coordination", l.d.Cluster.CoordinationPos)
-	o.arg("listen", strings.Join(c.Listen, ", "))
-	o.arg("dns", strings.Join(c.DNS, ", "))
-	o.arg("domain", c.Domain)
-	limitTexts(c.Limits, strings.Clone, o.arg)
-	capacityTexts(c.Capacity, strings.Clone, o.arg)
+	coordinationArguments(c).list(o, "")
 	if c.Etcd != nil {
-		join := func(list []string) string { return strings.Join(list, ", ") }
-		etcdTexts(c.Etcd, strings.Clone, join, func(name, value string) { o.arg("etcd."+name, value) })
+		etcdArguments(c.Etcd).list(o, "etcd.")
 	}
 	if c.ZooKeeper != nil {
-		zooKeeperTexts(c.ZooKeeper, strings.Clone, func(name, value string) { o.arg("zookeeper."+name, value) })
-		listZooKeeperAccess(c, o.arg)
+		o.zooKeeper(c)
 	}
 	for _, s := range c.Spaces {
-		space := "space." + s.Prefix
-		o.arg(space, strconv.Quote(s.Prefix))
-		limitTexts(s.Limits, strings.Clone, func(name, value string) { o.arg(space+"."+name, value) })
-		o.arg(space+".clients", strings.Join(s.Clients, ", "))
+		o.arg("space."+s.Prefix, strconv.Quote(s.Prefix))
+		spaceArguments(&s).list(o, "space."+s.Prefix+".")
 	}
 }

@@ -85,7 +85,9 @@ func (w *writer) document(d *Decoded) []byte {
 		w.job(j.Spec)
 	}
 	w.fleet(d)
-	w.site(d.Cluster.Site)
+	if p := d.Cluster.Site; p != nil {
+		w.block(siteArguments(p), "site", p.Name)
+	}
 	w.alerts(d)
 	return Format([]byte(w.b.String()))
 }
@@ -148,34 +150,15 @@ func (w *writer) cluster(c Cluster) {
 	if c.NamesTimeout || c.FailureTimeout != 0 && c.FailureTimeout != DefaultCluster().FailureTimeout {
 		w.raw("failure-timeout", quoted(durationText(c.FailureTimeout)))
 	}
-	if c.FenceTest != 0 {
-		w.raw("fence-test", quoted(durationText(c.FenceTest)))
-	}
-	c.eachMonitoringArgument(w.raw)
-	if c.NoRemoteAccess {
-		w.raw("remote-access", "false")
-	}
-	if len(c.RemoteNames) > 0 {
-		w.raw("remote-names", textList(c.RemoteNames))
-	}
+	clusterArguments(&c).write(w)
 	for _, n := range c.Networks {
-		w.open("network", n.Name)
-		w.raw("port", strconv.Itoa(n.Port))
-		if n.Priority != 0 {
-			w.raw("priority", strconv.Itoa(n.Priority))
-		}
-		w.close()
+		w.block(networkArguments(&n), "network", n.Name)
 	}
-	if c.KeepVotes {
-		w.open("quorum")
-		w.raw("last-man-standing", "false")
-		w.close()
+	if quorum := quorumArguments(&c); len(quorum.listed()) > 0 {
+		w.block(quorum, "quorum")
 	}
 	if c.Watchdog != nil {
-		w.open("watchdog")
-		w.raw("device", quoted(c.Watchdog.Device))
-		w.raw("timeout", quoted(durationText(c.Watchdog.Timeout)))
-		w.close()
+		w.block(watchdogArguments(c.Watchdog), "watchdog")
 	}
 	w.close()
 }
@@ -185,22 +168,23 @@ func durationText(v time.Duration) string {
 	if v%time.Second == 0 {
 		return static.Spell(v)
 	}
+	if v%time.Millisecond != 0 {
+		return strconv.FormatInt(v.Microseconds(), 10) + "us"
+	}
 	return strconv.FormatInt(int64(v/time.Millisecond), 10) + "ms"
 }
 
 func (w *writer) node(n policy.Node, members []Member) {
 	w.open("node", n.Name)
 	for _, m := range members {
-		if m.Name == n.Name && len(m.Addresses) > 0 {
-			w.raw("address", textList(m.Addresses))
+		if m.Name == n.Name {
+			w.list("address", m.Addresses)
 		}
 	}
 	if n.ID != n.Name {
 		w.raw("id", quoted(n.ID))
 	}
-	w.optional("type", n.Type, wordCheck("member", "remote"))
-	w.optional("kind", n.Kind, wordCheck(policy.KindRemote))
-	w.optional("score", n.Score, scoreCheck("score"))
+	nodeArguments(&n).write(w)
 	w.sets("attributes", n.Attributes, setAny)
 	w.sets("utilization", n.Utilization, setInteger)
 	w.close()
@@ -225,7 +209,7 @@ func (w *writer) set(s policy.NVSet, kind setKind) {
 		w.raw("id-ref", quoted(s.IDRef))
 	}
 	w.id(s.ID)
-	w.optional("score", s.Score, scoreCheck("score"))
+	asScore.write(w, "score", s.Score)
 	w.rules(s.Rules, kind.scope)
 	w.pairs(s.Pairs, []string{"id", "id-ref", "score"}, kind)
 }

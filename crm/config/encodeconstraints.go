@@ -39,26 +39,19 @@ func (w *writer) constraint(c policy.Constraint) {
 		w.open("colocation", v.ID)
 		w.roleRef("resource", "resource-role", v.Resource, v.ResourceRole, "")
 		w.roleRef("with", "with-role", v.With, v.WithRole, v.Resource)
-		w.fields("resource-instance", v.ResourceInstance, "with-instance", v.WithInstance)
-		w.optional("score", v.Score, scoreCheck("score"))
-		w.arg("node-attribute", v.NodeAttribute)
-		w.optional("influence", v.Influence, kindCheck("influence", isBoolean))
+		colocationArguments(v).write(w)
 	case c.Order != nil:
 		o := c.Order
 		w.open("order", o.ID)
 		w.actionRef("first", o.First, o.FirstAction, "")
 		w.actionRef("then", o.Then, o.ThenAction, o.First)
-		w.fields("first-instance", o.FirstInstance, "then-instance", o.ThenInstance)
-		w.optional("kind", o.Kind, wordCheck("Mandatory", "Optional", "Serialize"))
-		w.optional("score", o.Score, scoreCheck("score"))
-		w.optional("symmetrical", o.Symmetrical, kindCheck("symmetrical", isBoolean))
-		w.optional("require-all", o.RequireAll, kindCheck("require-all", isBoolean))
+		orderArguments(o).write(w)
 	case c.Ticket != nil:
 		t := c.Ticket
 		w.open("ticket", t.ID)
 		w.arg("ticket", t.Ticket)
 		w.roleRef("resource", "resource-role", t.Resource, t.ResourceRole, "")
-		w.optional("loss-policy", t.LossPolicy, wordCheck("stop", "demote", "fence", "freeze"))
+		ticketArguments(t).write(w)
 	default:
 		return
 	}
@@ -83,25 +76,25 @@ func (w *writer) location(l policy.Location) {
 		w.raw("node", w.nodeRef(l.Node))
 	}
 	if l.Score != "" || l.Node != "" {
-		w.judged("score", l.Score, scoreCheck("score"))
+		w.judged("score", l.Score, kindCheck("score", isScore))
 	}
-	w.optional("role", canonicalRole(l.Role), roleCheck)
-	w.optional("resource-discovery", l.Discovery, wordCheck("always", "never", "exclusive"))
+	w.role("role", l.Role)
+	locationArguments(&l).write(w)
 	w.rules(l.Rules, inLocation)
 }
 
 // roleRef writes a reference with its role: behind the name if both are plain,
 // else in an argument of its own. other is what the object may not be.
 func (w *writer) roleRef(name, roleName, id, role, other string) {
-	w.wordRef(name, roleName, id, canonicalRole(role), other, roleWords, roleCheck)
+	w.wordRef(name, roleName, id, canonicalRole(role), other, roleWords, asRole)
 }
 
 // actionRef does the same for an action.
 func (w *writer) actionRef(name, id, action, other string) {
-	w.wordRef(name, name+"-action", id, action, other, actions, wordCheck(actions...))
+	w.wordRef(name, name+"-action", id, action, other, actions, oneOf(actions...))
 }
 
-func (w *writer) wordRef(name, wordName, id, word, other string, words []string, check func(*decoder, scalar)) {
+func (w *writer) wordRef(name, wordName, id, word, other string, words []string, typ argumentType[string]) {
 	text := ""
 	if id != "" {
 		text = w.target(id, placeable)
@@ -117,7 +110,7 @@ func (w *writer) wordRef(name, wordName, id, word, other string, words []string,
 	if text != "" {
 		w.raw(name, text)
 	}
-	w.optional(wordName, word, check)
+	typ.write(w, wordName, word)
 }
 
 func (w *writer) resourceSet(s policy.ResourceSet) {
@@ -129,37 +122,26 @@ func (w *writer) resourceSet(s policy.ResourceSet) {
 	}
 	w.id(s.ID)
 	w.raw("resources", w.targets(s.Resources, placeable))
-	w.optional("sequential", s.Sequential, kindCheck("sequential", isBoolean))
-	w.optional("require-all", s.RequireAll, kindCheck("require-all", isBoolean))
-	w.optional("ordering", s.Ordering, wordCheck("group", "listed"))
-	w.optional("action", s.Action, wordCheck(actions...))
-	w.optional("role", canonicalRole(s.Role), roleCheck)
-	w.optional("score", s.Score, scoreCheck("score"))
-	w.optional("kind", s.Kind, wordCheck("Mandatory", "Optional", "Serialize"))
+	setArguments(&s).write(w)
 	w.close()
 }
 
 func (w *writer) alerts(d *Decoded) {
 	for _, a := range d.Alerts {
 		w.open("alert", a.Kind, a.Name)
-		w.fields("description", a.Description, "path", a.Path, "to", a.To, "from", a.From, "smtp", a.SMTP)
+		alertArguments(&a).write(w)
 		if a.URL != "" {
 			w.raw("url", valueText(a.URL))
 		}
 		if a.Secret != "" {
 			w.raw("secret", valueText(a.Secret))
 		}
-		if len(a.Select) > 0 {
-			w.raw("select", textList(a.Select))
-		}
-		if len(a.SelectAttributes) > 0 {
-			w.raw("select-attributes", textList(a.SelectAttributes))
-		}
+		selectionArguments(&a).write(w)
 		w.flat("params", a.Params, setParams)
 		w.flat("meta", a.Meta, setAlertMeta)
 		for _, r := range a.Recipients {
 			w.open("recipient", r.Value)
-			w.arg("description", r.Description)
+			recipientArguments(&r).write(w)
 			w.flat("params", r.Params, setParams)
 			w.flat("meta", r.Meta, setAlertMeta)
 			w.close()
@@ -168,15 +150,9 @@ func (w *writer) alerts(d *Decoded) {
 	}
 	for _, r := range d.Roles {
 		w.open("acl_role", r.Name)
-		w.arg("description", r.Description)
-		if len(r.Operate) > 0 {
-			w.raw("operate", w.targets(r.Operate, operable))
-		}
+		roleArguments(&r).write(w)
 		for _, p := range r.Permissions {
-			w.open("permission", p.Kind)
-			w.fields("xpath", p.XPath, "reference", p.Reference, "object-type", p.ObjectType, "attribute", p.Attribute,
-				"description", p.Description)
-			w.close()
+			w.block(permissionArguments(&p), "permission", p.Kind)
 		}
 		w.close()
 	}
@@ -186,7 +162,7 @@ func (w *writer) alerts(d *Decoded) {
 			typ = "acl_group"
 		}
 		w.open(typ, u.Name)
-		w.arg("name", u.Account)
+		subjectArguments(&u).write(w)
 		var names []string
 		for _, role := range u.Roles {
 			if slices.Contains(rights.BuiltIn, role) {

@@ -13,21 +13,8 @@ import (
 	"github.com/holdfast-ha/holdfast/internal/secretive"
 )
 
-// fileArguments passes the plain arguments of a file to put. Those that are not set are "".
-func fileArguments(f File, put func(name, value string)) {
-	if f.Name != f.Path {
-		put("path", f.Path)
-	}
-	if f.Mode != 0 {
-		put("mode", fmt.Sprintf("%04o", f.Mode))
-	}
-	put("owner", f.Owner)
-	put("check", f.Check)
-	put("then", f.Then)
-	if f.Repair {
-		put("drift", "repair")
-	}
-}
+// hasFleet reports whether the fleet block has a setting other than its defaults.
+func hasFleet(c *Cluster) bool { return len(fleetArguments(c).listed()) > 0 || len(c.Fleet.Allow) > 0 }
 
 // fleet writes files, secrets and who may run commands.
 func (w *writer) fleet(d *Decoded) {
@@ -37,11 +24,9 @@ func (w *writer) fleet(d *Decoded) {
 	for _, f := range d.Files {
 		w.file(f)
 	}
-	if f := d.Cluster.Fleet; f.Off || len(f.Allow) > 0 {
+	if f := d.Cluster.Fleet; hasFleet(&d.Cluster) {
 		w.open("fleet")
-		if f.Off {
-			w.raw("run", `"off"`)
-		}
+		fleetArguments(&d.Cluster).write(w)
 		if len(f.Allow) > 0 {
 			w.raw("allow", "{ "+strings.Join(lists.Map(mapkeys.Sorted(f.Allow), func(group string) string { return quoted(group) + " = " + textList(f.Allow[group]) }), ", ")+" }")
 		}
@@ -51,20 +36,10 @@ func (w *writer) fleet(d *Decoded) {
 
 func (w *writer) file(f File) {
 	w.open("file", f.Name)
-	fileArguments(f, func(name, value string) {
-		if value != "" {
-			w.raw(name, quoted(value))
-		}
-	})
-	if len(f.On) > 0 {
-		w.raw("on", w.targets(f.On, locatable))
+	if f.Name != f.Path {
+		w.raw("path", quoted(f.Path))
 	}
-	if len(f.Reload) > 0 {
-		w.raw("reload", w.targets(f.Reload, placeable))
-	}
-	if len(f.Restart) > 0 {
-		w.raw("restart", w.targets(f.Restart, placeable))
-	}
+	fileArguments(&f).write(w)
 	content, inline := textExpression(f.Content)
 	if f.Template {
 		content, inline = string(f.Content), true
@@ -89,10 +64,10 @@ func (l *listing) fleet() {
 	}
 	for _, f := range l.d.Files {
 		o := l.add("file", f.Name, f.Pos)
-		fileArguments(f, o.arg)
-		o.arg("on", strings.Join(f.On, ", "))
-		o.arg("reload", strings.Join(f.Reload, ", "))
-		o.arg("restart", strings.Join(f.Restart, ", "))
+		if f.Name != f.Path {
+			o.arg("path", f.Path)
+		}
+		fileArguments(&f).list(o, "")
 		switch {
 		case f.Directory:
 			o.directory(f.Spec)
@@ -102,13 +77,11 @@ func (l *listing) fleet() {
 			o.content("content", f.Spec, f.Masked)
 		}
 	}
-	if c := l.d.Cluster; c.Fleet.Off || len(c.Fleet.Allow) > 0 {
+	if c := &l.d.Cluster; hasFleet(c) {
 		o := l.add("fleet", "fleet", c.FleetPos)
-		if c.Fleet.Off {
-			o.arg("run", "off")
-		}
+		fleetArguments(c).list(o, "")
 		for _, group := range mapkeys.Sorted(c.Fleet.Allow) {
-			o.arg("allow."+group, strings.Join(c.Fleet.Allow[group], ", "))
+			o.list("allow."+group, c.Fleet.Allow[group])
 		}
 	}
 }
@@ -123,7 +96,7 @@ func (o *object) directory(f nodefile.Spec) {
 	}
 	for _, e := range f.Entries {
 		if o.content(entryPrefix+e.Name, f.Member(e), false); e.Mode != 0o644 {
-			o.arg("mode of "+e.Name, fmt.Sprintf("%04o", e.Mode))
+			o.arg("mode of "+e.Name, modeText(e.Mode))
 		}
 	}
 }

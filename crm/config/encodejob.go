@@ -3,7 +3,6 @@ package config
 import (
 	"strconv"
 	"strings"
-	"time"
 
 	"github.com/holdfast-ha/holdfast/crm/internal/jobs/jobstate"
 	"github.com/holdfast-ha/holdfast/crm/internal/language/static"
@@ -12,28 +11,12 @@ import (
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
-// jobArguments are the names and values of a job's plain arguments, in turn. Those that are not set are "".
-func jobArguments(j jobstate.Spec) []string {
-	on := ""
-	if j.EveryNode {
-		on = "every-node"
-	}
-	return []string{
-		"description", j.Description, "command", j.Command, "shell", j.Shell, "input", j.Input, "user", j.User, "directory", j.Directory,
-		"schedule", j.Schedule, "timezone", j.Timezone, "timeout", spanText(j.Timeout), "overlap", j.Overlap, "missed", j.Missed,
-		"start-within", spanText(j.StartWithin), "limit", countText(j.Limit), "on", on, "shards", countText(j.Shards),
-		"on-lost", j.OnLost, "on-drain", j.OnDrain, "background", j.Background, "renamed-from", j.RenamedFrom, "ticket", j.Ticket,
+// jobNames never writes literal(), so that a job can be written without the jobs that it names.
+func (w *writer) jobNames(name string, jobs []string) {
+	if len(jobs) > 0 {
+		w.raw(name, listOf(lists.Map(jobs, nameText)))
 	}
 }
-
-func spanText(v time.Duration) string {
-	if v == 0 {
-		return ""
-	}
-	return static.Spell(v)
-}
-
-func countText(n int) string { return strings.TrimPrefix(strconv.Itoa(n), "0") }
 
 // scoredTies are the ties whose scores have a sign, or with 0 all.
 func scoredTies(ties []jobstate.Tie, sign int, name func(jobstate.Tie) string) (out []scoredName) {
@@ -51,17 +34,7 @@ func scoredTies(ties []jobstate.Tie, sign int, name func(jobstate.Tie) string) (
 
 func (w *writer) job(j jobstate.Spec) {
 	w.open("job", j.Name)
-	args := jobArguments(j)
-	for i := 0; i < len(args); i += 2 {
-		if name, value := args[i], args[i+1]; name == "limit" || name == "shards" {
-			w.arg(name, value)
-		} else if value != "" {
-			w.raw(name, quoted(value))
-		}
-	}
-	if len(j.After) > 0 {
-		w.raw("after", listOf(lists.Map(j.After, nameText)))
-	}
+	jobArguments(&j).write(w)
 	node := func(t jobstate.Tie) string { return w.nodeRef(t.Name) }
 	w.scored("with", static.Infinity, scoredTies(j.With, 0, func(t jobstate.Tie) string { return refText(t.Name, t.Role) }))
 	w.scored("prefers", static.Infinity, scoredTies(j.Nodes, 1, node))
@@ -73,10 +46,8 @@ func (w *writer) job(j jobstate.Spec) {
 		}
 		w.line("}")
 	}
-	if j.Retries > 0 {
-		w.open("retry")
-		w.fields("attempts", countText(j.Retries), "delay", spanText(j.RetryDelay))
-		w.close()
+	if retry := retryArguments(&j); len(retry.listed()) > 0 {
+		w.block(retry, "retry")
 	}
 	w.close()
 	for _, l := range j.Locations {
@@ -85,11 +56,8 @@ func (w *writer) job(j jobstate.Spec) {
 }
 
 func (l *listing) job(j Job) {
-	o, args := l.add("job", j.Name, j.Pos), jobArguments(j.Spec)
-	for i := 0; i < len(args); i += 2 {
-		o.arg(args[i], args[i+1])
-	}
-	o.arg("after", strings.Join(j.After, ", "))
+	o := l.add("job", j.Name, j.Pos)
+	jobArguments(&j.Spec).list(o, "")
 	for _, t := range scoredTies(j.With, 0, jobstate.Tie.String) {
 		o.arg("with."+t.text, t.score)
 	}
@@ -99,8 +67,7 @@ func (l *listing) job(j Job) {
 	for _, name := range mapkeys.Sorted(j.Environment) {
 		l.param(o, "environment", name, j.Environment[name])
 	}
-	o.arg("retry.attempts", countText(j.Retries))
-	o.arg("retry.delay", spanText(j.RetryDelay))
+	retryArguments(&j.Spec).list(o, "retry.")
 	for _, location := range j.Locations {
 		l.constraint(policy.Constraint{Location: &location})
 	}

@@ -120,11 +120,6 @@ func (w *writer) optional(name, value string, check func(*decoder, scalar)) {
 	}
 }
 
-// The checks, by what an argument is.
-func scoreCheck(name string) func(*decoder, scalar) {
-	return func(d *decoder, s scalar) { d.checkScore(s, name) }
-}
-
 func kindCheck(name string, kind valueKind) func(*decoder, scalar) {
 	return func(d *decoder, s scalar) { d.checkKind(s, name, kind) }
 }
@@ -133,20 +128,6 @@ func kindCheck(name string, kind valueKind) func(*decoder, scalar) {
 func patternCheck(d *decoder, s scalar) {
 	if _, err := regexp.CompilePOSIX(s.text); err != nil {
 		d.unfit(s, s.rng, syntax.WrongValue, "Wrong pattern", "%s", err)
-	}
-}
-
-func wordCheck(allowed ...string) func(*decoder, scalar) {
-	return func(d *decoder, s scalar) {
-		if !slices.Contains(allowed, s.text) {
-			d.notOneOf(s, "", allowed)
-		}
-	}
-}
-
-func roleCheck(d *decoder, s scalar) {
-	if _, ok := roleNamed(s.text); !ok {
-		d.notOneOf(s, "role", roleWords)
 	}
 }
 
@@ -193,10 +174,12 @@ func valueText(s string) string {
 	case !isRef:
 		return plainText(text)
 	case validName(name):
-		return "secret(" + quoted(name) + ")"
+		return secretText(name)
 	}
 	return quoted(s)
 }
+
+func secretText(name string) string { return "secret(" + quoted(name) + ")" }
 
 // plainText is valueText where no secret can stand.
 func plainText(s string) string {

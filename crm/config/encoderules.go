@@ -38,11 +38,11 @@ func (w *writer) ruleScore(r policy.Rule, scope ruleScope) {
 		w.raw("score", literalText(r.Score))
 	case !scope.location:
 	case r.ScoreAttribute != "":
-		w.optional("role", canonicalRole(r.Role), roleCheck)
+		w.role("role", r.Role)
 		w.raw("score", attributeRef(r.ScoreAttribute))
 	default:
-		w.optional("role", canonicalRole(r.Role), roleCheck)
-		w.judged("score", r.Score, scoreCheck("score"))
+		w.role("role", r.Role)
+		w.judged("score", r.Score, kindCheck("score", isScore))
 	}
 }
 

@@ -150,7 +150,7 @@ func (w *writer) spread() bool {
 	}
 	w.open("spread", first.Spread)
 	w.raw("resources", listOf(lists.Map(names, nameText)))
-	w.optional("score", first.Score, scoreCheck("score"))
+	asScore.write(w, "score", first.Score)
 	w.close()
 	w.rest = w.rest[len(pairs):]
 	return true

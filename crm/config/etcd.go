@@ -12,15 +12,28 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/store/settings"
 )
 
+// asTLSFile is the path of a certificate or key that the cluster did not issue.
+var asTLSFile = asText.readBy((*block).tlsFile)
+
+func etcdArguments(e *settings.EtcdPorts) table {
+	return table{
+		arg("port", &e.Port, asPort),
+		arg("tls-port", &e.TLSPort, asPort),
+		arg("allow", &e.Allow, asList.readBy((*block).etcdNetworks)),
+		arg("addresses", &e.Addresses, asList.readBy((*block).etcdAddresses)),
+		arg("advertise", &e.Advertise, asList.readBy((*block).etcdAdvertise)),
+		arg("cert-file", &e.CertFile, asTLSFile),
+		arg("key-file", &e.KeyFile, asTLSFile),
+		arg("client-ca-file", &e.ClientCAFile, asTLSFile),
+	}
+}
+
 // etcd reads the ports for etcd clients on other machines. c has the other addresses of the coordination block.
 func (d *decoder) etcd(b *block, c *settings.Coordination) *settings.EtcdPorts {
 	has := func(name string) bool { return b.attr(name) != nil }
-	files := d.tlsFiles(b)
-	e := &settings.EtcdPorts{
-		Port: b.integer("port", 0, 1, 65535), TLSPort: b.integer("tls-port", 0, 1, 65535),
-		Allow: d.etcdNetworks(b), Addresses: d.etcdAddresses(b), Advertise: d.etcdAdvertise(b),
-		CertFile: files.CertFile, KeyFile: files.KeyFile, ClientCAFile: files.ClientCAFile,
-	}
+	e := &settings.EtcdPorts{}
+	etcdArguments(e).read(b)
+	d.checkKeyPair(b)
 	switch {
 	case !has("port") && !has("tls-port"):
 		d.errorf(b.head(), syntax.WrongValue, "No port", "specify where etcd clients connect: tls-port, or port and allow")
@@ -35,35 +48,25 @@ func (d *decoder) etcd(b *block, c *settings.Coordination) *settings.EtcdPorts {
 	return e
 }
 
-// tlsFiles reads the paths of the organization's own certificates.
-func (d *decoder) tlsFiles(b *block) settings.TLSFiles {
-	file := func(name string) string {
-		text := b.text(name)
-		if b.attr(name) != nil && !path.IsAbs(text) {
-			d.errorf(b.rangeOf(name), syntax.WrongValue, "Wrong path", "%s must be the absolute path of a PEM file on each node", name)
-		} else {
-			d.needsTLSPort(b, name)
-		}
-		return text
+func (b *block) tlsFile(name string) string {
+	text := b.text(name)
+	if b.attr(name) != nil && !path.IsAbs(text) {
+		b.d.errorf(b.rangeOf(name), syntax.WrongValue, "Wrong path", "%s must be the absolute path of a PEM file on each node", name)
+	} else {
+		b.d.needsTLSPort(b, name)
 	}
-	files := settings.TLSFiles{CertFile: file("cert-file"), KeyFile: file("key-file"), ClientCAFile: file("client-ca-file")}
+	return text
+}
+
+func (d *decoder) checkKeyPair(b *block) {
 	if (b.attr("cert-file") == nil) != (b.attr("key-file") == nil) {
 		d.errorf(b.head(), syntax.WrongValue, "Incomplete certificate", "cert-file and key-file must be set together")
 	}
-	return files
 }
 
 func (d *decoder) needsTLSPort(b *block, name string) {
 	if b.attr(name) != nil && b.attr("tls-port") == nil {
 		d.errorf(b.rangeOf(name), syntax.WrongValue, "No TLS port", "%s applies only to tls-port, which is not set", name)
-	}
-}
-
-func tlsFileTexts(f settings.TLSFiles, quote func(string) string, put func(name, value string)) {
-	for _, arg := range [][2]string{{"cert-file", f.CertFile}, {"key-file", f.KeyFile}, {"client-ca-file", f.ClientCAFile}} {
-		if arg[1] != "" {
-			put(arg[0], quote(arg[1]))
-		}
 	}
 }
 
@@ -76,10 +79,10 @@ func (d *decoder) checkEtcdPort(b *block, name string, port int, c *settings.Coo
 	}
 }
 
-func (d *decoder) etcdNetworks(b *block) (out []string) {
-	texts := b.texts("allow")
-	if len(texts) == 0 && b.attr("allow") != nil {
-		d.errorf(b.rangeOf("allow"), syntax.WrongValue, "No allowed networks", "allow must list at least one network")
+func (b *block) etcdNetworks(name string) (out []string) {
+	texts := b.texts(name)
+	if len(texts) == 0 && b.attr(name) != nil {
+		b.d.errorf(b.rangeOf(name), syntax.WrongValue, "No allowed networks", "allow must list at least one network")
 	}
 	for _, text := range texts {
 		network, _ := netip.ParsePrefix(text) // invalid on error
@@ -87,7 +90,7 @@ func (d *decoder) etcdNetworks(b *block) (out []string) {
 			network = netip.PrefixFrom(host, host.BitLen())
 		}
 		if !network.IsValid() || network.Addr().Is4In6() {
-			d.errorf(b.rangeOf("allow"), syntax.WrongValue, "Wrong network", "%q is not a network or an IP address; write for example \"10.0.0.0/24\"", text)
+			b.d.errorf(b.rangeOf(name), syntax.WrongValue, "Wrong network", "%q is not a network or an IP address; write for example \"10.0.0.0/24\"", text)
 			continue
 		}
 		out = append(out, network.Masked().String())
@@ -95,11 +98,11 @@ func (d *decoder) etcdNetworks(b *block) (out []string) {
 	return out
 }
 
-func (d *decoder) etcdAddresses(b *block) (out []string) {
-	for _, text := range b.texts("addresses") {
+func (b *block) etcdAddresses(name string) (out []string) {
+	for _, text := range b.texts(name) {
 		host, err := netip.ParseAddr(text)
 		if err != nil || host.IsMulticast() || host.Zone() != "" {
-			d.errorf(b.rangeOf("addresses"), syntax.WrongValue, "Wrong address", "%q is not an IP address without a port; write for example \"10.0.0.100\" or \"0.0.0.0\"", text)
+			b.d.errorf(b.rangeOf(name), syntax.WrongValue, "Wrong address", "%q is not an IP address without a port; write for example \"10.0.0.100\" or \"0.0.0.0\"", text)
 			continue
 		}
 		out = append(out, host.Unmap().String())
@@ -107,9 +110,9 @@ func (d *decoder) etcdAddresses(b *block) (out []string) {
 	return out
 }
 
-func (d *decoder) etcdAdvertise(b *block) []string {
+func (b *block) etcdAdvertise(name string) []string {
 	var e settings.EtcdPorts
-	for _, text := range b.texts("advertise") {
+	for _, text := range b.texts(name) {
 		node, host, _ := strings.Cut(text, "=")
 		host = strings.ToLower(host)
 		valid := remoteHost().MatchString(host)
@@ -118,27 +121,12 @@ func (d *decoder) etcdAdvertise(b *block) []string {
 		}
 		switch {
 		case node == "" || !valid:
-			d.errorf(b.rangeOf("advertise"), syntax.WrongValue, "Wrong host", "%q is not NODE=HOST without a port; write for example \"n1=etcd1.example.com\"", text)
+			b.d.errorf(b.rangeOf(name), syntax.WrongValue, "Wrong host", "%q is not NODE=HOST without a port; write for example \"n1=etcd1.example.com\"", text)
 		case e.Advertised(node) != "":
-			d.errorf(b.rangeOf("advertise"), syntax.WrongValue, "Wrong host", "advertise lists node %q twice", node)
+			b.d.errorf(b.rangeOf(name), syntax.WrongValue, "Wrong host", "advertise lists node %q twice", node)
 		default:
 			e.Advertise = append(e.Advertise, node+"="+host)
 		}
 	}
 	return e.Advertise
-}
-
-// etcdTexts passes the arguments that are set to put, formatting texts with quote and lists with join.
-func etcdTexts(e *settings.EtcdPorts, quote func(string) string, join func([]string) string, put func(name, value string)) {
-	putIf := func(isSet bool, name, value string) {
-		if isSet {
-			put(name, value)
-		}
-	}
-	putIf(e.Port != 0, "port", strconv.Itoa(e.Port))
-	putIf(e.TLSPort != 0, "tls-port", strconv.Itoa(e.TLSPort))
-	putIf(len(e.Allow) > 0, "allow", join(e.Allow))
-	putIf(len(e.Addresses) > 0, "addresses", join(e.Addresses))
-	putIf(len(e.Advertise) > 0, "advertise", join(e.Advertise))
-	tlsFileTexts(e.Files(), quote, put)
 }

@@ -3,6 +3,7 @@ package config
 import (
 	"bytes"
 	"cmp"
+	"fmt"
 	"regexp"
 	"slices"
 	"strconv"
@@ -36,6 +37,21 @@ func FileSpecs(files []File) []nodefile.Spec {
 
 var fileOwner = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^([\w.@$-]+)?(:[\w.@$-]+)?$`) })
 
+func fileArguments(f *File) table {
+	return table{
+		arg("mode", &f.Mode, scalarType((*block).fileMode, modeText, quoted)),
+		arg("owner", &f.Owner, asText),
+		arg("check", &f.Check, asText.readBy((*block).fileCommand)),
+		arg("then", &f.Then, asText.readBy((*block).fileCommand)),
+		arg("drift", &f.Repair, either("show", "repair")),
+		arg("on", &f.On, namesOfKinds("resource", "resource", "group", "clone", "job")),
+		arg("reload", &f.Reload, sorted(namesOfKinds("resource", "resource", "group", "clone"))),
+		arg("restart", &f.Restart, sorted(namesOfKinds("resource", "resource", "group", "clone"))),
+	}
+}
+
+func fleetArguments(c *Cluster) table { return table{arg("run", &c.Fleet.Off, either("root", "off"))} }
+
 // file reads a file block.
 func (d *decoder) file(b instance) {
 	f := File{Name: b.name, Pos: posOf(b.head())}
@@ -44,31 +60,35 @@ func (d *decoder) file(b instance) {
 	}
 	d.filePath(b.block, f.Path)
 	d.fileContent(b.block, &f)
-	if b.attr("on") != nil {
-		f.On = slices.Compact(slices.Sorted(slices.Values(b.members("on", []string{"resource", "group", "clone", "job"}, "resource"))))
-	}
-	f.Mode = b.fileMode()
+	fileArguments(&f).read(b.block)
 	d.fileDirectory(b.block, &f)
-	f.Reload, f.Restart = b.fileResources("reload"), b.fileResources("restart")
 	f.On = slices.Compact(slices.Sorted(slices.Values(slices.Concat(f.On, f.Reload, f.Restart))))
-	if f.Owner = b.text("owner"); !fileOwner().MatchString(f.Owner) {
+	if !fileOwner().MatchString(f.Owner) {
 		d.errorf(b.rangeOf("owner"), syntax.WrongValue, "Wrong value", "%.40q is neither USER nor USER:GROUP", f.Owner)
 	}
 	if len(f.Secrets) > 0 && f.Mode == 0 { // the default would show the secret to all users
 		d.errorf(b.head(), syntax.MissingArgument, "Missing argument", "a file with a secret needs a mode, such as mode = \"0600\"")
 	}
-	b.ctx = b.ctx.NewChild()
-	b.ctx.Variables = map[string]cty.Value{"path": cty.StringVal("${path}")} // the shell fills it in
-	f.Check, f.Then, f.Repair = b.text("check"), b.text("then"), b.word("drift", "show", "repair") == "repair"
 	b.done()
 	d.out.Files = append(d.out.Files, f)
 }
 
-func (b *block) fileMode() (bits uint32) {
-	if text := b.text("mode"); text != "" {
+// fileCommand reads a shell command. ${path} stays in the text, for the shell to expand.
+func (b *block) fileCommand(name string) string {
+	outer := b.ctx
+	defer func() { b.ctx = outer }()
+	b.ctx = outer.NewChild()
+	b.ctx.Variables = map[string]cty.Value{"path": cty.StringVal("${path}")}
+	return b.text(name)
+}
+
+func modeText(bits uint32) string { return fmt.Sprintf("%04o", bits) }
+
+func (b *block) fileMode(name string) (bits uint32) {
+	if text := b.text(name); text != "" {
 		mode, err := strconv.ParseUint(text, 8, 12)
 		if bits = uint32(mode); err != nil || mode == 0 || len(text) < 3 {
-			b.d.errorf(b.rangeOf("mode"), syntax.WrongValue, "Wrong value", "%.20q is not a file mode; use octal notation, such as \"0640\"", text)
+			b.d.errorf(b.rangeOf(name), syntax.WrongValue, "Wrong value", "%.20q is not a file mode; use octal notation, such as \"0640\"", text)
 		}
 	}
 	return bits
@@ -185,7 +205,8 @@ func (d *decoder) fleet(b instance) {
 		d.errorf(b.head(), syntax.WrittenTwice, "Duplicate block", "only one fleet block is allowed; the first is at %s:%d", first.File, first.Line)
 		return
 	}
-	c.FleetPos, c.Fleet.Off = posOf(b.head()), b.word("run", "root", "off") == "off"
+	c.FleetPos = posOf(b.head())
+	fleetArguments(c).read(b.block)
 	if a := b.attr("allow"); a != nil {
 		pairs, diags := hcl.ExprMap(a.Expr)
 		if diags.HasErrors() {

@@ -12,14 +12,6 @@ import (
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
-// fileResources reads an optional list of resources of a file block.
-func (b *block) fileResources(name string) []string {
-	if b.attr(name) == nil {
-		return nil
-	}
-	return slices.Compact(slices.Sorted(slices.Values(b.members(name, []string{"resource", "group", "clone"}, "resource"))))
-}
-
 // checkFileResources rejects a reload that an agent does not offer, and a file on a file system that the cluster mounts.
 func (d *decoder) checkFileResources(f File) {
 	var visit func(resources []policy.Resource, reloaded bool)

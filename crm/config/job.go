@@ -25,19 +25,53 @@ type Job struct {
 	Pos policy.Pos `json:"pos,omitzero"`
 }
 
+func jobArguments(j *jobstate.Spec) table {
+	return table{
+		arg("description", &j.Description, asText),
+		arg("command", &j.Command, required(asText, `"/usr/local/bin/backup --all"`)),
+		arg("shell", &j.Shell, asText),
+		arg("input", &j.Input, asText),
+		arg("user", &j.User, asText),
+		arg("directory", &j.Directory, asText),
+		arg("schedule", &j.Schedule, asText),
+		arg("timezone", &j.Timezone, asText),
+		arg("timeout", &j.Timeout, asDuration),
+		arg("overlap", &j.Overlap, oneOf("skip", "wait", "replace")),
+		arg("missed", &j.Missed, oneOf("once", "skip")),
+		arg("start-within", &j.StartWithin, asDuration),
+		arg("limit", &j.Limit, between(1, 1000)),
+		arg("on", &j.EveryNode, either("one-node", "every-node")),
+		arg("shards", &j.Shards, between(1, jobstate.MaxShards)),
+		arg("on-lost", &j.OnLost, oneOf("fence", "start", "fail")),
+		arg("on-drain", &j.OnDrain, oneOf("wait", "stop")),
+		arg("background", &j.Background, oneOf("fail", "wait", "stop")),
+		arg("renamed-from", &j.RenamedFrom, asText),
+		arg("ticket", &j.Ticket, asText),
+		arg("after", &j.After, sorted(namesOfKinds("job", "job")).writtenBy((*writer).jobNames)),
+	}
+}
+
+func retryArguments(j *jobstate.Spec) table {
+	return table{
+		arg("attempts", &j.Retries, betweenOr(0, 100, 1).writtenBy((*writer).integer)),
+		arg("delay", &j.RetryDelay, asDuration),
+	}
+}
+
 // job reads a job.
 func (d *decoder) job(b instance) {
 	if len(d.out.Jobs) == jobstate.MaxJobs {
 		d.errorf(b.head(), syntax.TooLarge, "Too many jobs", "at most %d jobs are allowed; for similar tasks, submit many runs of one job", jobstate.MaxJobs)
 	}
-	j := jobstate.Spec{Name: b.name, Description: b.text("description"), RenamedFrom: b.text("renamed-from")}
-	d.jobCommand(b.block, &j)
-	d.jobTimes(b.block, &j)
+	j := jobstate.Spec{Name: b.name}
+	jobArguments(&j).read(b.block)
+	d.checkJobCommand(b.block, j)
+	d.checkJobSchedule(b.block, j)
+	b.checkTicketName(j.Ticket)
+	j.Environment = d.environment(b.block, j.Name)
 	d.jobPlaces(b.block, &j)
-	j.Ticket = b.ticketName(b.text("ticket"))
-	j.OnLost, j.OnDrain = b.word("on-lost", "fence", "start", "fail"), b.word("on-drain", "wait", "stop")
 	if retry := b.one("retry"); retry != nil && retry.labels() {
-		j.Retries, j.RetryDelay = retry.integer("attempts", 1, 0, 100), retry.span("delay")
+		retryArguments(&j).read(retry)
 		retry.done()
 	}
 	b.done()
@@ -51,13 +85,10 @@ func (b *block) span(name string) time.Duration {
 	return max(v, 0)
 }
 
-func (d *decoder) jobCommand(b *block, j *jobstate.Spec) {
+func (d *decoder) checkJobCommand(b *block, j jobstate.Spec) {
 	wrong := func(name, format string, args ...any) {
 		d.errorf(b.rangeOf(name), syntax.WrongValue, "Wrong value", format, args...)
 	}
-	j.Command, j.Shell = b.required("command", `"/usr/local/bin/backup --all"`), b.text("shell")
-	j.Input, j.User, j.Directory, j.Timeout = b.text("input"), b.text("user"), b.text("directory"), b.span("timeout")
-	j.Background = b.word("background", "fail", "wait", "stop")
 	name, line := "command", j.Command
 	if j.Shell != "" {
 		name, line = "shell", j.Shell
@@ -76,7 +107,6 @@ func (d *decoder) jobCommand(b *block, j *jobstate.Spec) {
 	if strings.ContainsAny(j.User, " \t\n") {
 		wrong("user", "%q is neither USER nor USER:GROUP", j.User)
 	}
-	j.Environment = d.environment(b, j.Name)
 }
 
 var (
@@ -133,8 +163,7 @@ func (d *decoder) environment(b *block, job string) map[string]string {
 	return out
 }
 
-func (d *decoder) jobTimes(b *block, j *jobstate.Spec) {
-	j.Schedule, j.Timezone = b.text("schedule"), b.text("timezone")
+func (d *decoder) checkJobSchedule(b *block, j jobstate.Spec) {
 	zone, err := schedule.Zone(j.Timezone)
 	if err != nil {
 		d.errorf(b.rangeOf("timezone"), syntax.WrongValue, "Unknown time zone", "%v", err)
@@ -145,11 +174,6 @@ func (d *decoder) jobTimes(b *block, j *jobstate.Spec) {
 			d.errorf(b.rangeOf("schedule"), syntax.WrongValue, "Wrong schedule", "%.40q: %v", j.Schedule, err)
 		}
 	}
-	if b.attr("after") != nil {
-		j.After = slices.Compact(slices.Sorted(slices.Values(b.members("after", []string{"job"}, "job"))))
-	}
-	j.Overlap, j.Missed = b.word("overlap", "skip", "wait", "replace"), b.word("missed", "once", "skip")
-	j.StartWithin, j.Limit = b.span("start-within"), b.integer("limit", 0, 1, 1000)
 }
 
 func (d *decoder) jobPlaces(b *block, j *jobstate.Spec) {
@@ -167,7 +191,6 @@ func (d *decoder) jobPlaces(b *block, j *jobstate.Spec) {
 			j.With = append(j.With, jobstate.Tie{Name: t.means, Role: t.role, Score: item.points()})
 		}
 	}
-	j.EveryNode, j.Shards = b.word("on", "one-node", "every-node") == "every-node", b.integer("shards", 0, 1, jobstate.MaxShards)
 	if j.EveryNode && j.Shards > 0 {
 		d.errorf(b.rangeOf("shards"), syntax.WrongBlock, "Wrong block", "a job can run either on every node or in shards, but not both")
 	}

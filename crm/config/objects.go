@@ -56,12 +56,10 @@ func (d *Decoded) objects() []object {
 		if n.Name != n.ID {
 			o.arg("name", n.Name)
 		}
-		o.arg("type", n.Type)
-		o.arg("kind", n.Kind)
-		o.arg("score", n.Score)
+		nodeArguments(&n).list(o, "")
 		for _, m := range d.Cluster.Members {
 			if m.Name == n.Name {
-				o.arg("address", strings.Join(m.Addresses, ", "))
+				o.list("address", m.Addresses)
 			}
 		}
 		l.sets(o, "attributes", n.Attributes)
@@ -83,19 +81,21 @@ func (d *Decoded) objects() []object {
 		if f.TargetAttribute != "" {
 			o.arg("target-attribute", f.TargetAttribute+"="+f.TargetValue)
 		}
-		o.arg("devices", strings.Join(f.Devices, ", "))
+		o.list("devices", f.Devices)
 	}
 	for _, c := range p.Constraints {
 		l.constraint(c)
 	}
 	for _, t := range p.Tags {
-		l.add("tag", t.ID, t.Pos).arg("members", strings.Join(t.Members, ", "))
+		l.add("tag", t.ID, t.Pos).list("members", t.Members)
 	}
 	for _, j := range d.Jobs {
 		l.job(j)
 	}
 	l.fleet()
-	l.site()
+	if site := d.Cluster.Site; site != nil {
+		siteArguments(site).list(l.add("site", site.Name, d.Cluster.SitePos), "")
+	}
 	l.alerts()
 	return l.all
 }
@@ -142,24 +142,17 @@ func (l *listing) cluster() {
 			v += ", priority " + strconv.Itoa(n.Priority)
 		}
 		o.arg("network."+n.Name, v)
+		networkArguments(&n).list(o, "network."+n.Name+".")
 	}
 	o.arg("quorum", c.Quorum)
-	if c.KeepVotes {
-		o.arg("last-man-standing", "false")
-	}
+	quorumArguments(&c).list(o, "")
 	if c.NamesTimeout { // else it depends on the cluster's age
 		o.arg("failure-timeout", c.FailureTimeout.String())
 	}
-	if c.FenceTest != 0 {
-		o.arg("fence-test", c.FenceTest.String())
-	}
-	c.eachMonitoringArgument(o.arg)
-	if c.NoRemoteAccess {
-		o.arg("remote-access", "false")
-	}
-	o.arg("remote-names", strings.Join(c.RemoteNames, ", "))
+	clusterArguments(&c).list(o, "")
 	if c.Watchdog != nil {
 		o.arg("watchdog", c.Watchdog.Device+", "+c.Watchdog.Timeout.String())
+		watchdogArguments(c.Watchdog).list(o, "watchdog.")
 	}
 }
 
@@ -228,7 +221,7 @@ func (l *listing) resource(kind string, r policy.Resource, parent string) {
 	o.arg("in", parent)
 	o.arg("description", r.Description)
 	children := lists.Map(r.Children, func(c policy.Resource) string { return c.ID })
-	o.arg("members", strings.Join(children, ", "))
+	o.list("members", children)
 	l.bundle(o, r.Bundle)
 	l.sets(o, "params", r.Params)
 	l.sets(o, "meta", r.Meta)
@@ -283,29 +276,25 @@ func (l *listing) alerts() {
 	for _, a := range l.d.Alerts {
 		o := l.add("alert", a.Name, a.Pos)
 		o.arg("kind", a.Kind)
-		o.arg("description", a.Description)
-		o.arg("path", a.Path)
-		o.arg("to", a.To)
-		o.arg("from", a.From)
-		o.arg("smtp", a.SMTP)
-		o.arg("select", strings.Join(a.Select, ", "))
-		o.arg("select-attributes", strings.Join(a.SelectAttributes, ", "))
+		alertArguments(&a).list(o, "")
+		selectionArguments(&a).list(o, "")
 		o.hide("url", a.URL) // with most chat services, anyone who knows it may post
 		o.hide("secret", a.Secret)
 		l.flat(o, "params", a.Params)
 		l.flat(o, "meta", a.Meta)
 		for _, r := range a.Recipients {
 			o.args = append(o.args, argument{name: "recipient", value: r.Value, masked: a.Posts() || secretive.Value(r.Value)})
+			recipientArguments(&r).list(o, "recipient.")
 			l.flat(o, "recipient.params", r.Params)
 			l.flat(o, "recipient.meta", r.Meta)
 		}
 	}
 	for _, r := range l.d.Roles {
 		o := l.add("acl_role", r.Name, r.Pos)
-		o.arg("description", r.Description)
-		o.arg("operate", strings.Join(r.Operate, ", "))
+		roleArguments(&r).list(o, "")
 		for _, p := range r.Permissions {
 			o.arg("permission."+p.Kind, strings.TrimSpace(p.XPath+p.Reference+p.ObjectType+" "+p.Attribute))
+			permissionArguments(&p).list(o, "permission."+p.Kind+".")
 		}
 	}
 	for _, u := range l.d.Users {
@@ -314,8 +303,8 @@ func (l *listing) alerts() {
 			kind = "acl_group"
 		}
 		o := l.add(kind, u.Name, u.Pos)
-		o.arg("name", u.Account)
-		o.arg("roles", strings.Join(u.Roles, ", "))
+		subjectArguments(&u).list(o, "")
+		o.list("roles", u.Roles)
 	}
 }
 

@@ -24,33 +24,28 @@ func (l *listing) constraint(c policy.Constraint) {
 		for _, r := range v.Rules {
 			o.arg("rule", ruleText(r))
 		}
-		o.arg("resource-discovery", v.Discovery)
+		locationArguments(v).list(o, "")
 	case c.Colocation != nil:
 		v := c.Colocation
 		o := l.add("colocation", v.ID, v.Pos)
 		o.arg("resource", dotted(v.Resource, v.ResourceRole))
 		o.arg("with", dotted(v.With, v.WithRole))
 		o.sets(v.Sets)
-		o.arg("score", v.Score)
-		o.arg("node-attribute", v.NodeAttribute)
-		o.arg("influence", v.Influence)
+		colocationArguments(v).list(o, "")
 	case c.Order != nil:
 		v := c.Order
 		o := l.add("order", v.ID, v.Pos)
 		o.arg("first", dotted(v.First, v.FirstAction))
 		o.arg("then", dotted(v.Then, v.ThenAction))
 		o.sets(v.Sets)
-		o.arg("kind", v.Kind)
-		o.arg("score", v.Score)
-		o.arg("symmetrical", v.Symmetrical)
-		o.arg("require-all", v.RequireAll)
+		orderArguments(v).list(o, "")
 	case c.Ticket != nil:
 		v := c.Ticket
 		o := l.add("ticket", v.ID, v.Pos)
 		o.arg("ticket", v.Ticket)
 		o.arg("resource", dotted(v.Resource, v.ResourceRole))
 		o.sets(v.Sets)
-		o.arg("loss-policy", v.LossPolicy)
+		ticketArguments(v).list(o, "")
 	}
 }
 
@@ -65,18 +60,8 @@ func dotted(name, word string) string {
 func (o *object) sets(sets []policy.ResourceSet) {
 	for i, s := range sets {
 		text := "[" + strings.Join(s.Resources, ", ") + "]" + s.IDRef
-		for _, p := range [][2]string{
-			{"sequential", s.Sequential},
-			{"require-all", s.RequireAll},
-			{"ordering", s.Ordering},
-			{"action", s.Action},
-			{"role", s.Role},
-			{"score", s.Score},
-			{"kind", s.Kind},
-		} {
-			if p[1] != "" {
-				text += " " + p[0] + "=" + p[1]
-			}
+		for _, a := range setArguments(&s).listed() {
+			text += " " + a.name + "=" + a.value
 		}
 		o.arg("set."+strconv.Itoa(i+1), text)
 	}

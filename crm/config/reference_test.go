@@ -193,7 +193,7 @@ func TestReferenceAgreesWithEachBlock(t *testing.T) {
 }
 
 // TestReferenceNamesAllThatIsRead covers what diagnostics do not list: whole blocks, and the
-// arguments of blocks that take any name. It looks for the readers' calls in the source.
+// arguments of blocks that take any name. It looks for table rows and the readers' calls in the source.
 func TestReferenceNamesAllThatIsRead(t *testing.T) {
 	paragraphs := referenceParagraphs(t)
 	for _, name := range BlockTypes() {
@@ -210,7 +210,7 @@ func TestReferenceNamesAllThatIsRead(t *testing.T) {
 		}
 	}
 	read := slices.Concat(reservedInResource, mapkeys.Sorted(opKinds))
-	call := regexp.MustCompile(`\.(?:attr|texts?|scalarOf|required|optional|duration|score|boolean|isTrue|integer|word|role|nodes|members|one|blocks)\("([\w-]+)"`)
+	call := regexp.MustCompile(`(?:[\s{(]arg|\.(?:attr|texts?|scalarOf|required|optional|duration|score|boolean|isTrue|integer|word|role|nodes|members|one|blocks))\("([\w-]+)"`)
 	files, _ := filepath.Glob("*.go")
 	for _, file := range files {
 		text, err := os.ReadFile(file)

@@ -2,7 +2,6 @@ package config
 
 import (
 	"net/netip"
-	"strconv"
 	"strings"
 
 	"github.com/holdfast-ha/holdfast/crm/internal/access/secretref"
@@ -13,6 +12,15 @@ import (
 
 const defaultSitePort = 7413
 
+func siteArguments(p *protocol.Peer) table {
+	return table{
+		arg("ticket", &p.Ticket, asText),
+		arg("nodes", &p.Nodes, asList),
+		arg("port", &p.Port, betweenOr(1, 65535, defaultSitePort)),
+		arg("certificate", &p.Certificate, scalarType((*block).siteCertificate, strings.Clone, secretText)),
+	}
+}
+
 // site reads the block that describes the other site.
 func (d *decoder) site(b instance) {
 	c := &d.out.Cluster
@@ -20,9 +28,8 @@ func (d *decoder) site(b instance) {
 		d.errorf(b.head(), syntax.WrittenTwice, "Duplicate block", "only one site block is allowed, for the other site; the first is at %s:%d", c.SitePos.File, c.SitePos.Line)
 		return
 	}
-	c.SitePos, c.Site = posOf(b.head()), &protocol.Peer{
-		Name: b.name, Ticket: b.text("ticket"), Nodes: b.texts("nodes"), Port: b.integer("port", defaultSitePort, 1, 65535), Certificate: d.siteCertificate(b),
-	}
+	c.SitePos, c.Site = posOf(b.head()), &protocol.Peer{Name: b.name}
+	siteArguments(c.Site).read(b.block)
 	if !validNode(b.name) {
 		d.errorf(b.head(), syntax.WrongName, "Wrong name", "%q cannot be the name of a site; use the name of the other cluster", b.name)
 	}
@@ -41,37 +48,13 @@ func (d *decoder) site(b instance) {
 }
 
 // siteCertificate returns the name of a secret. The certificate includes a private key, which must stay out of the log.
-func (d *decoder) siteCertificate(b instance) string {
-	if at := b.attr("certificate"); at != nil {
-		value, ok := d.scalar(at.Expr, b.ctx)
-		if _, name, isRef := secretref.Parse(value.param()); isRef || !ok {
-			return name
+func (b *block) siteCertificate(name string) string {
+	if at := b.attr(name); at != nil {
+		value, ok := b.d.scalar(at.Expr, b.ctx)
+		if _, secret, isRef := secretref.Parse(value.param()); isRef || !ok {
+			return secret
 		}
 	}
-	d.errorf(b.head(), syntax.WrongValue, "No certificate", "store a client certificate of the other site with 'crm secret set NAME', and write certificate = secret(\"NAME\")")
+	b.d.errorf(b.head(), syntax.WrongValue, "No certificate", "store a client certificate of the other site with 'crm secret set NAME', and write certificate = secret(\"NAME\")")
 	return ""
-}
-
-func (w *writer) site(p *protocol.Peer) {
-	if p == nil {
-		return
-	}
-	w.open("site", p.Name)
-	w.raw("ticket", quoted(p.Ticket))
-	w.raw("nodes", textList(p.Nodes))
-	if p.Port != defaultSitePort {
-		w.raw("port", strconv.Itoa(p.Port))
-	}
-	w.raw("certificate", "secret("+quoted(p.Certificate)+")")
-	w.close()
-}
-
-func (l *listing) site() {
-	if p := l.d.Cluster.Site; p != nil {
-		o := l.add("site", p.Name, l.d.Cluster.SitePos)
-		o.arg("ticket", p.Ticket)
-		o.arg("nodes", strings.Join(p.Nodes, ", "))
-		o.arg("port", strconv.Itoa(p.Port))
-		o.arg("certificate", p.Certificate)
-	}
 }

@@ -2,8 +2,8 @@ package config
 
 import (
 	"net/netip"
+	"reflect"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
@@ -13,37 +13,79 @@ import (
 	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 )
 
+// zooKeeperArguments takes tls and sasl separately, because z.TLS and z.SASL are nil unless they have a setting.
+// c has the other addresses of the coordination block.
+func zooKeeperArguments(z *settings.ZooKeeper, tls *settings.ZooKeeperAccess, sasl *settings.SASL, c *settings.Coordination) table {
+	local := func(b *block, name string) string { return b.zooKeeperLocal(name, slices.Concat(c.Listen, c.DNS)) }
+	return table{
+		arg("local", &z.Local, asText.readBy(local)),
+		arg("port", &z.Port, asPort),
+		arg("tls-port", &z.TLSPort, asPort),
+		arg("cert-file", &tls.CertFile, asTLSFile),
+		arg("key-file", &tls.KeyFile, asTLSFile),
+		arg("client-ca-file", &tls.ClientCAFile, asTLSFile),
+		arg("allow-anonymous", &tls.Anonymous, asTrue),
+		arg("require-sasl", &sasl.Required, asTrue),
+		arg("max-session-timeout", &z.MaxSessionTimeout, scalarType((*block).sessionTimeout, millisecondsText, quoted)),
+		arg("clients", &tls.Clients, asList),
+		arg("four-letter-words", &z.FourLetterWords, asFourLetterWords),
+	}
+}
+
+// asFourLetterWords is a list that is stored as one text, with spaces between the words.
+var asFourLetterWords = argumentType[string]{
+	read:  (*block).fourLetterWords,
+	write: func(w *writer, name, words string) { w.list(name, strings.Fields(words)) },
+	list:  func(o *object, name, words string) { o.list(name, strings.Fields(words)) },
+}
+
 // zooKeeper reads where ZooKeeper's protocol is served. c has the other addresses of the coordination block.
 func (d *decoder) zooKeeper(b *block, c *settings.Coordination) *settings.ZooKeeper {
-	z := &settings.ZooKeeper{Port: b.integer("port", 0, 1, 65535), TLSPort: b.integer("tls-port", 0, 1, 65535)}
-	if text := b.text("local"); text != "" {
-		switch a, err := netip.ParseAddrPort(text); {
-		case err != nil || a.Port() == 0 || !a.Addr().IsLoopback():
-			d.errorf(b.rangeOf("local"), syntax.WrongValue, "Wrong address", "%q is not a loopback address with a port; write for example \"127.0.0.1:2181\", or set 'port' to accept clients on other machines", text)
-		case slices.ContainsFunc(slices.Concat(c.Listen, c.DNS), func(other string) bool { return overlap(a, netip.MustParseAddrPort(other)) }):
-			d.errorf(b.rangeOf("local"), syntax.WrongValue, "Wrong address", "%q is already used by the 'listen' or 'dns' setting; choose another port", text)
-		default:
-			z.Local = a.String()
-		}
-	} else if z.Port == 0 && z.TLSPort == 0 {
+	z, tls, sasl := &settings.ZooKeeper{}, &settings.ZooKeeperAccess{}, &settings.SASL{}
+	zooKeeperArguments(z, tls, sasl, c).read(b)
+	if b.text("local") == "" && z.Port == 0 && z.TLSPort == 0 {
 		d.errorf(b.head(), syntax.WrongValue, "No address", "specify where ZooKeeper clients connect: local = \"127.0.0.1:2181\", port or tls-port")
 	}
 	if z.Port != 0 && z.Port == z.TLSPort {
 		d.errorf(b.rangeOf("tls-port"), syntax.WrongValue, "Wrong port", "port and tls-port must differ")
 	}
-	if text, longest := b.duration("max-session-timeout", false); longest >= settings.MinSessionTimeout*time.Millisecond && longest <= settings.LongestSessionTimeout*time.Millisecond {
-		z.MaxSessionTimeout = int32(longest.Milliseconds())
-	} else if text != "" {
-		d.errorf(b.rangeOf("max-session-timeout"), syntax.WrongValue, "Wrong duration", "max-session-timeout must be between \"4s\" and \"1h\"")
-	}
-	z.FourLetterWords, z.SASL, z.TLS = d.fourLetterWords(b), d.zooKeeperSASL(b), d.zooKeeperTLS(b)
+	z.SASL, z.TLS = d.zooKeeperSASL(b, sasl), d.zooKeeperTLS(b, tls)
 	b.done()
 	return z
 }
 
-// zooKeeperTLS returns nil if all settings have their defaults.
-func (d *decoder) zooKeeperTLS(b *block) *settings.ZooKeeperAccess {
-	t := &settings.ZooKeeperAccess{TLSFiles: d.tlsFiles(b), Clients: b.texts("clients"), Anonymous: b.isTrue("allow-anonymous")}
+// zooKeeperLocal reads a loopback address that overlaps none of the taken addresses.
+func (b *block) zooKeeperLocal(name string, taken []string) string {
+	text := b.text(name)
+	switch a, err := netip.ParseAddrPort(text); {
+	case text == "":
+	case err != nil || a.Port() == 0 || !a.Addr().IsLoopback():
+		b.d.errorf(b.rangeOf(name), syntax.WrongValue, "Wrong address", "%q is not a loopback address with a port; write for example \"127.0.0.1:2181\", or set 'port' to accept clients on other machines", text)
+	case slices.ContainsFunc(taken, func(other string) bool { return overlap(a, netip.MustParseAddrPort(other)) }):
+		b.d.errorf(b.rangeOf(name), syntax.WrongValue, "Wrong address", "%q is already used by the 'listen' or 'dns' setting; choose another port", text)
+	default:
+		return a.String()
+	}
+	return ""
+}
+
+// sessionTimeout returns milliseconds.
+func (b *block) sessionTimeout(name string) int32 {
+	text, timeout := b.duration(name, false)
+	if timeout >= settings.MinSessionTimeout*time.Millisecond && timeout <= settings.LongestSessionTimeout*time.Millisecond {
+		return int32(timeout.Milliseconds())
+	}
+	if text != "" {
+		b.d.errorf(b.rangeOf(name), syntax.WrongValue, "Wrong duration", "max-session-timeout must be between \"4s\" and \"1h\"")
+	}
+	return 0
+}
+
+func millisecondsText(ms int32) string { return durationText(time.Duration(ms) * time.Millisecond) }
+
+// zooKeeperTLS checks t and returns it, or nil if all settings have their defaults.
+func (d *decoder) zooKeeperTLS(b *block, t *settings.ZooKeeperAccess) *settings.ZooKeeperAccess {
+	d.checkKeyPair(b)
 	d.needsTLSPort(b, "clients")
 	d.needsTLSPort(b, "allow-anonymous")
 	switch {
@@ -53,26 +95,26 @@ func (d *decoder) zooKeeperTLS(b *block) *settings.ZooKeeperAccess {
 	case t.Anonymous:
 		d.errorf(b.rangeOf("clients"), syntax.WrongValue, "Ineffective list", "with allow-anonymous, a client that is not listed could connect without its certificate")
 	}
-	if t.TLSFiles == (settings.TLSFiles{}) && len(t.Clients) == 0 && !t.Anonymous {
+	if reflect.ValueOf(*t).IsZero() {
 		return nil
 	}
 	return t
 }
 
 // fourLetterWords also accepts the commands that are always enabled, so that a list can be copied from zoo.cfg.
-func (d *decoder) fourLetterWords(b *block) string {
-	words := b.texts("four-letter-words")
+func (b *block) fourLetterWords(name string) string {
+	words := b.texts(name)
 	for _, w := range words {
 		if w != "*" && !slices.Contains(settings.PublicWords, w) && !slices.Contains(settings.RestrictedWords, w) {
-			d.errorf(b.rangeOf("four-letter-words"), syntax.WrongValue, "Wrong command", "%q is not a supported four-letter command; write \"*\" or any of %s", w, strings.Join(settings.RestrictedWords, ", "))
+			b.d.errorf(b.rangeOf(name), syntax.WrongValue, "Wrong command", "%q is not a supported four-letter command; write \"*\" or any of %s", w, strings.Join(settings.RestrictedWords, ", "))
 		}
 	}
 	return strings.Join(words, " ")
 }
 
-// zooKeeperSASL returns nil if there are no users.
-func (d *decoder) zooKeeperSASL(b *block) *settings.SASL {
-	sasl := &settings.SASL{Users: map[string]string{}, Required: b.isTrue("require-sasl")}
+// zooKeeperSASL adds the users to sasl and returns it, or nil if there are no users.
+func (d *decoder) zooKeeperSASL(b *block, sasl *settings.SASL) *settings.SASL {
+	sasl.Users = map[string]string{}
 	for _, user := range b.blocks("user") {
 		if !user.labels("NAME") {
 			continue
@@ -106,53 +148,23 @@ func (d *decoder) saslPassword(user *block) string {
 	return ""
 }
 
-func (w *writer) zooKeeperAccess(c *settings.Coordination) {
-	if clients := c.ZooKeeperTLS().Clients; len(clients) > 0 {
-		w.raw("clients", textList(clients))
-	}
-	if words := strings.Fields(c.ZooKeeper.FourLetterWords); len(words) > 0 {
-		w.raw("four-letter-words", textList(words))
-	}
-	users := c.SASL().Users
-	for _, name := range mapkeys.Sorted(users) {
-		_, secret, _ := secretref.Parse(users[name])
+func (w *writer) zooKeeper(c *settings.Coordination) {
+	tls, sasl := c.ZooKeeperTLS(), c.SASL()
+	w.open("zookeeper")
+	zooKeeperArguments(c.ZooKeeper, &tls, &sasl, c).write(w)
+	for _, name := range mapkeys.Sorted(sasl.Users) {
+		_, secret, _ := secretref.Parse(sasl.Users[name])
 		w.open("user", name)
-		w.raw("password", "secret("+quoted(secret)+")")
+		w.raw("password", secretText(secret))
 		w.close()
 	}
+	w.close()
 }
 
-func listZooKeeperAccess(c *settings.Coordination, put func(name, value string)) {
-	put("zookeeper.clients", strings.Join(c.ZooKeeperTLS().Clients, ", "))
-	put("zookeeper.four-letter-words", strings.ReplaceAll(c.ZooKeeper.FourLetterWords, " ", ", "))
-	users := c.SASL().Users
-	for _, name := range mapkeys.Sorted(users) {
-		put("zookeeper.user."+name, users[name])
-	}
-}
-
-// zooKeeperTexts passes the arguments that are set to put, texts with quotes around them.
-func zooKeeperTexts(z *settings.ZooKeeper, quote func(string) string, put func(name, value string)) {
-	if z.Local != "" {
-		put("local", quote(z.Local))
-	}
-	if z.Port != 0 {
-		put("port", strconv.Itoa(z.Port))
-	}
-	if z.TLSPort != 0 {
-		put("tls-port", strconv.Itoa(z.TLSPort))
-	}
-	if z.TLS != nil {
-		if tlsFileTexts(z.TLS.TLSFiles, quote, put); z.TLS.Anonymous {
-			put("allow-anonymous", "true")
-		}
-	}
-	if z.SASL != nil && z.SASL.Required {
-		put("require-sasl", "true")
-	}
-	if ms := int(z.MaxSessionTimeout); ms%1000 != 0 {
-		put("max-session-timeout", quote(strconv.Itoa(ms)+"ms"))
-	} else if ms != 0 {
-		put("max-session-timeout", quote(strconv.Itoa(ms/1000)+"s"))
+func (o *object) zooKeeper(c *settings.Coordination) {
+	tls, sasl := c.ZooKeeperTLS(), c.SASL()
+	zooKeeperArguments(c.ZooKeeper, &tls, &sasl, c).list(o, "zookeeper.")
+	for _, name := range mapkeys.Sorted(sasl.Users) {
+		o.arg("zookeeper.user."+name, sasl.Users[name])
 	}
 }
