@@ -22,7 +22,7 @@ func (w *writer) rules(rules []policy.Rule, scope ruleScope) {
 		case w.sayable(r, scope):
 			w.id(r.ID)
 			w.ruleScore(r, scope)
-			w.raw("when", whenText(r, false))
+			w.raw("when", whenText(r))
 		default:
 			w.tree(r)
 		}
@@ -51,7 +51,7 @@ func (w *writer) sayable(r policy.Rule, scope ruleScope) bool {
 	if !scope.location && (r.Role != "" || r.ScoreAttribute != "") || r.Score != "" && r.ScoreAttribute != "" {
 		return false
 	}
-	text := []byte(whenText(r, false))
+	text := []byte(whenText(r))
 	if _, why := checkLimits(text, ""); why != "" {
 		return false
 	}

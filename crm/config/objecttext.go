@@ -1,11 +1,10 @@
 package config
 
 import (
-	"slices"
 	"strconv"
 	"strings"
 
-	"github.com/holdfast-ha/holdfast/internal/lists"
+	"github.com/holdfast-ha/holdfast/crm/internal/language/when"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -72,7 +71,7 @@ func ruleText(r policy.Rule) string {
 	if r.IDRef != "" {
 		return "id-ref " + r.IDRef
 	}
-	text := whenText(r, false)
+	text := whenText(r)
 	if r.Role != "" {
 		text += " role=" + r.Role
 	}
@@ -86,101 +85,19 @@ func ruleText(r policy.Rule) string {
 }
 
 // whenText writes the conditions of a rule in the language of "when".
-func whenText(r policy.Rule, inner bool) string {
-	if r.IDRef != "" {
-		return "rule(" + quoted(r.IDRef) + ")"
-	}
-	op := " && "
-	if strings.EqualFold(r.BooleanOp, "or") {
-		op = " || "
-	}
-	text := strings.Join(lists.Map(r.Conditions, conditionText), op)
-	if inner {
-		return "(" + text + ")"
-	}
-	return text
-}
+func whenText(r policy.Rule) string { return when.Text(r, operandText) }
 
-var signs = map[string]string{"eq": "==", "ne": "!=", "lt": "<", "lte": "<=", "gt": ">", "gte": ">="}
-
-func conditionText(c policy.Condition) string {
-	switch {
-	case c.Rule != nil:
-		return whenText(*c.Rule, true)
-	case c.Attribute != nil:
-		return attributeText(*c.Attribute)
-	case c.Date != nil:
-		return dateText(*c.Date)
-	case c.Resource != nil:
-		return call("rsc", fieldText("class", c.Resource.Class), fieldText("provider", c.Resource.Provider), fieldText("type", c.Resource.Type))
-	case c.Op != nil:
-		interval := &c.Op.Interval
-		if *interval == "" {
-			interval = nil
-		}
-		return call("op", fieldText("name", &c.Op.Name), fieldText("interval", interval))
-	}
-	return "unknown(" + strconv.Quote(c.Unknown) + ")"
-}
-
-func call(name string, fields ...string) string {
-	fields = slices.DeleteFunc(fields, func(s string) bool { return s == "" })
-	return name + "({ " + strings.Join(fields, ", ") + " })"
-}
-
-func fieldText(name string, value *string) string {
-	if value == nil {
-		return ""
-	}
-	return name + " = " + quoted(*value)
-}
-
-func attributeText(t policy.AttributeTest) string {
-	left := "node.attr." + t.Attribute
-	if !validName(t.Attribute) || strings.Contains(t.Attribute, ".") {
-		left = "node.attr[" + quoted(t.Attribute) + "]"
-	}
-	for name, attr := range subjects {
-		if attr == t.Attribute {
-			left = name
-		}
-	}
-	switch t.Operation {
-	case "defined":
-		return "defined(" + left + ")"
-	case "not_defined":
-		return "!defined(" + left + ")"
-	}
-	right := quoted(t.Value)
+// operandText preserves the type of a comparison: a number without quotes has the type "number".
+func operandText(t policy.AttributeTest) string {
+	text := quoted(t.Value)
 	switch {
 	case t.ValueSource == "param" || t.ValueSource == "meta":
-		right = t.ValueSource + "." + t.Value
-		if t.Type != "" {
-			right = t.Type + "(" + right + ")"
-		}
+		text = t.ValueSource + "." + t.Value
 	case t.Type == "number" && plainNumber(t.Value):
-		right = t.Value
-	case t.Type != "":
-		right = t.Type + "(" + right + ")"
+		return t.Value
 	}
-	return left + " " + signs[t.Operation] + " " + right
-}
-
-func dateText(t policy.DateTest) string {
-	switch t.Operation {
-	case "gt":
-		return "date_after(" + quoted(t.Start) + ")"
-	case "lt":
-		return "date_before(" + quoted(t.End) + ")"
-	case "date_spec":
-		return call("date_spec", pairTexts(t.Spec)...)
+	if t.Type == "" {
+		return text
 	}
-	if t.HasDuration {
-		return "date_for(" + quoted(t.Start) + ", { " + strings.Join(pairTexts(t.Duration), ", ") + " })"
-	}
-	return "date_between(" + quoted(t.Start) + ", " + quoted(t.End) + ")"
-}
-
-func pairTexts(pairs []policy.Pair) []string {
-	return lists.Map(pairs, func(p policy.Pair) string { return p.Name + " = " + quoted(p.Value) })
+	return t.Type + "(" + text + ")"
 }

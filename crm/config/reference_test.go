@@ -14,6 +14,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/crm/control"
 	"github.com/holdfast-ha/holdfast/crm/internal/language/lint"
+	"github.com/holdfast-ha/holdfast/crm/internal/language/when"
 	"github.com/holdfast-ha/holdfast/fencing"
 	"github.com/holdfast-ha/holdfast/internal/check"
 	"github.com/holdfast-ha/holdfast/internal/golden"
@@ -47,7 +48,7 @@ func referenceParagraphs(t *testing.T) []string {
 	err := template.Must(source.ParseFiles(source.Name())).Execute(&b, map[string]any{
 		"IdleOptions": lint.IdleOptions(), "AbsentQuorum": quorum, "AbsentBlocks": absentBlocks, "AbsentAgents": absentAgents,
 		"Agents": builtin, "Reserved": reservedInResource, "Operations": opNames, "Events": eventKinds, "Checks": check.Kinds(),
-		"Functions": mapkeys.Sorted(functions()), "Subjects": mapkeys.Sorted(subjects), "Comparisons": mapkeys.Sorted(typed),
+		"Functions": mapkeys.Sorted(functions()), "Subjects": mapkeys.Sorted(when.Subjects), "Comparisons": mapkeys.Sorted(typed),
 		"Dates": dateForms, "Lengths": lengthNames, "DateFields": specNames, "InsteadOfBundles": InsteadOfBundles,
 		"MaxNetworks": maxNetworks, "FenceTimeout": fencing.DefaultTimeout.Seconds(), "Control": control.DefaultConfig(""),
 	})

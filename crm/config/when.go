@@ -8,6 +8,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/crm/internal/finding"
 	"github.com/holdfast-ha/holdfast/crm/internal/language/syntax"
+	"github.com/holdfast-ha/holdfast/crm/internal/language/when"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -23,11 +24,6 @@ type whenReader struct {
 
 // knownSubjects is what the left side of a comparison can be.
 const knownSubjects = "node.attr.NAME, node.name, node.id, node.kind, node.is_dc, cluster.name, site.name, role, agent.version"
-
-var subjects = map[string]string{
-	"node.name": "#uname", "node.id": "#id", "node.kind": "#kind", "node.is_dc": "#is_dc",
-	"cluster.name": "#cluster-name", "site.name": "#site-name", "role": "#role", "agent.version": "#ra-version",
-}
 
 var comparisons = map[*hclsyntax.Operation]string{
 	hclsyntax.OpEqual: "eq", hclsyntax.OpNotEqual: "ne", hclsyntax.OpLessThan: "lt", hclsyntax.OpLessThanOrEqual: "lte",
@@ -144,7 +140,7 @@ func (w *whenReader) subject(e hcl.Expression) (string, bool) {
 	if diags.HasErrors() {
 		return "", false
 	}
-	s, ok := subjects[traversalText(t)]
+	s, ok := when.Subjects[traversalText(t)]
 	return s, ok
 }
 

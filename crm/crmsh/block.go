@@ -8,6 +8,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/config"
 	"github.com/holdfast-ha/holdfast/crm/config/hclformat"
 	"github.com/holdfast-ha/holdfast/crm/internal/access/secretref"
+	"github.com/holdfast-ha/holdfast/crm/internal/language/when"
 	"github.com/holdfast-ha/holdfast/internal/lists"
 	"github.com/holdfast-ha/holdfast/policy"
 )
@@ -87,7 +88,7 @@ func (b *block) pair(p policy.Pair) {
 	b.lines = append(b.lines, strings.TrimSpace(c.text()))
 }
 
-func simple(p policy.Pair) bool { return isIdentifier(p.Name) && p.ID == "" && !p.NoValue }
+func simple(p policy.Pair) bool { return when.IsWord(p.Name) && p.ID == "" && !p.NoValue }
 
 func (b *block) text() string {
 	return string(config.Format([]byte(b.head + " {\n" + strings.Join(b.lines, "\n") + "\n}\n")))
@@ -118,20 +119,10 @@ func parameter(value string) string {
 // quote writes an HCL string in which nothing is a template.
 func quote(text string) string { return hclformat.Quote(text) }
 
-func isIdentifier(name string) bool {
-	for i, c := range name {
-		letter := c == '_' || c >= 'a' && c <= 'z' || c >= 'A' && c <= 'Z'
-		if !letter && (i == 0 || c != '-' && (c < '0' || c > '9')) {
-			return false
-		}
-	}
-	return name != ""
-}
-
 // reference is a name with an optional role or action, as HCL: db.Promoted.
 func reference(name, suffix string) string {
 	text := strings.TrimSuffix(name+"."+suffix, ".")
-	if !isIdentifier(name) || suffix != "" && !isIdentifier(suffix) {
+	if !when.IsWord(name) || suffix != "" && !when.IsWord(suffix) {
 		return quote(text)
 	}
 	return text

@@ -1,11 +1,7 @@
 package crmsh
 
 import (
-	"cmp"
-	"slices"
-	"strings"
-
-	"github.com/holdfast-ha/holdfast/internal/lists"
+	"github.com/holdfast-ha/holdfast/crm/internal/language/when"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -68,100 +64,32 @@ func (b *block) resourceSets(sets []policy.ResourceSet) {
 	}
 }
 
-// signs are HCL's comparison operators.
-var signs = map[string]string{"eq": "==", "ne": "!=", "lt": "<", "lte": "<=", "gt": ">", "gte": ">="}
-
 func (b *block) rules(rules []policy.Rule) {
 	for _, r := range rules {
 		c := newBlock("rule")
 		c.optional("id", r.ID, "id-ref", r.IDRef, "role", r.Role)
 		c.score(r.Score)
 		if r.ScoreAttribute != "" {
-			c.raw("score", attributeText(r.ScoreAttribute))
+			c.raw("score", when.Subject(r.ScoreAttribute))
 		}
 		if r.IDRef == "" {
-			c.raw("when", when(r))
+			c.raw("when", when.Text(r, operand))
 		}
 		b.inner(c)
 	}
 }
 
-func when(r policy.Rule) string {
-	parts := lists.Map(r.Conditions, condition)
-	if r.BooleanOp == "or" {
-		return strings.Join(parts, " || ")
-	}
-	return strings.Join(parts, " && ")
-}
-
-func condition(c policy.Condition) string {
+// operand writes a number without quotes unless the command names a type, so the comparison is numeric.
+func operand(t policy.AttributeTest) string {
+	value := literal(t.Value)
 	switch {
-	case c.Rule != nil:
-		return "(" + when(*c.Rule) + ")"
-	case c.Date != nil:
-		return dateCondition(*c.Date)
-	case c.Op != nil:
-		return "op(" + object([]policy.Pair{{Name: "name", Value: c.Op.Name}, {Name: "interval", Value: c.Op.Interval}}) + ")"
-	case c.Resource != nil:
-		field := func(name string, value *string) policy.Pair {
-			return policy.Pair{Name: name, Value: *cmp.Or(value, new(string))}
-		}
-		return "rsc(" + object([]policy.Pair{field("class", c.Resource.Class), field("provider", c.Resource.Provider), field("type", c.Resource.Type)}) + ")"
-	}
-	return comparison(*c.Attribute)
-}
-
-func comparison(t policy.AttributeTest) string {
-	subject, value := attributeText(t.Attribute), literal(t.Value)
-	switch {
-	case t.Operation == "defined":
-		return "defined(" + subject + ")"
-	case t.Operation == "not_defined":
-		return "!defined(" + subject + ")"
 	case t.ValueSource != "":
 		value = t.ValueSource + "." + reference(t.Value, "")
 	case t.Type != "":
 		value = quote(t.Value)
 	}
-	if t.Type != "" {
-		value = t.Type + "(" + value + ")"
+	if t.Type == "" {
+		return value
 	}
-	return subject + " " + signs[t.Operation] + " " + value
-}
-
-func dateCondition(t policy.DateTest) string {
-	switch {
-	case t.HasSpec:
-		return "date_spec(" + object(t.Spec) + ")"
-	case t.HasDuration:
-		return "date_for(" + quote(t.Start) + ", " + object(t.Duration) + ")"
-	case t.End == "":
-		return "date_after(" + quote(t.Start) + ")"
-	case t.Start == "":
-		return "date_before(" + quote(t.End) + ")"
-	}
-	return "date_between(" + quote(t.Start) + ", " + quote(t.End) + ")"
-}
-
-// object writes the pairs that have a value as an HCL object.
-func object(pairs []policy.Pair) string {
-	var fields []string
-	for _, p := range pairs {
-		if p.Value != "" {
-			fields = append(fields, p.Name+" = "+quote(p.Value))
-		}
-	}
-	return "{ " + strings.Join(fields, ", ") + " }"
-}
-
-// attributeText is the subject of a condition.
-func attributeText(name string) string {
-	known := []string{"#uname", "node.name", "#id", "node.id", "#kind", "node.kind", "#is_dc", "node.is_dc", "#cluster-name", "cluster.name", "#site-name", "site.name", "#role", "role", "#ra-version", "agent.version"}
-	if i := slices.Index(known, name); i >= 0 && i%2 == 0 {
-		return known[i+1]
-	}
-	if isIdentifier(name) {
-		return "node.attr." + name
-	}
-	return "node.attr[" + quote(name) + "]"
+	return t.Type + "(" + value + ")"
 }
