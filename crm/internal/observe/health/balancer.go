@@ -14,6 +14,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/fault"
 	"github.com/holdfast-ha/holdfast/crm/internal/finding"
 	"github.com/holdfast-ha/holdfast/crm/internal/lookup"
+	"github.com/holdfast-ha/holdfast/crm/internal/observe/health/report"
 	"github.com/holdfast-ha/holdfast/crm/internal/service/lb"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/internal/mapkeys"
@@ -119,10 +120,10 @@ func Outlook(st *state.State, placement []policy.Placement, c apitypes.Cluster, 
 }
 
 // listVirtualServers lists their servers' settings with those of nodes and resources.
-func (b *builder) listVirtualServers() {
-	b.out.VirtualServers = VirtualServers(BalancerView(b.state, b.cluster, b.now))
-	for i, vs := range b.out.VirtualServers {
-		b.out.Manual, b.out.VirtualServers[i].Settings = append(b.out.Manual, vs.Settings...), nil
+func listVirtualServers(b *report.Builder) {
+	b.Out.VirtualServers = VirtualServers(BalancerView(b.State, b.Cluster, b.Now))
+	for i, vs := range b.Out.VirtualServers {
+		b.Out.Manual, b.Out.VirtualServers[i].Settings = append(b.Out.Manual, vs.Settings...), nil
 	}
 }
 
@@ -145,19 +146,19 @@ var balancerCodes = []finding.Explanation{
 
 // unservedAddresses finds the virtual servers that could not follow their address, and those that failures have left
 // without a server. Drains alone are the operator's wish.
-func (b *builder) unservedAddresses() {
-	if len(b.out.VirtualServers) == 0 {
+func unservedAddresses(b *report.Builder) {
+	if len(b.Out.VirtualServers) == 0 {
 		return
 	}
-	present := Outlook(b.state, b.decision.Plan.Current, apitypes.Cluster{}, b.decision.At)
-	for _, vs := range b.out.VirtualServers {
+	present := Outlook(b.State, b.Decision.Plan.Current, apitypes.Cluster{}, b.Decision.At)
+	for _, vs := range b.Out.VirtualServers {
 		if text := present.LeftBehind(vs.Resource, vs.Address); text != "" {
-			b.critical(AddressUnserved, "%s", text).about(vs.Resource, vs.Director)
+			b.Critical(AddressUnserved, "%s", text).About(vs.Resource, vs.Director)
 		}
 		if failed := failedOf(vs); vs.Fallback != "" && len(failed) > 0 {
 			last := slices.MaxFunc(failed, func(x, y balance.ServerStatus) int { return cmp.Compare(x.Since, y.Since) })
-			b.critical(NoGoodServer, "%s has no healthy server: new connections %s", vs.Resource, vs.Fallback.Effect()).
-				about(vs.Resource, vs.Director).since(lookup.Time(last.Since)).detail(last.Name + " failed last: " + last.Reason)
+			b.Critical(NoGoodServer, "%s has no healthy server: new connections %s", vs.Resource, vs.Fallback.Effect()).
+				About(vs.Resource, vs.Director).WithSince(lookup.Time(last.Since)).WithDetail(last.Name + " failed last: " + last.Reason)
 		}
 	}
 }
@@ -169,10 +170,10 @@ func failedOf(vs apitypes.VirtualServer) []balance.ServerStatus {
 
 // objections is critical for a director that stops clients now. A cause that also keeps the virtual server from starting
 // is left to reportedFaults.
-func (b *builder) objections() {
-	all := ObjectionsIn(b.state)
+func objections(b *report.Builder) {
+	all := ObjectionsIn(b.State)
 	for _, o := range all {
-		if len(o.Resources) > 0 && !slices.ContainsFunc(o.Resources, func(name string) bool { return !b.judgedByPeer(all, name) }) {
+		if len(o.Resources) > 0 && !slices.ContainsFunc(o.Resources, func(name string) bool { return !judgedByPeer(b, all, name) }) {
 			continue
 		}
 		code := fault.Balancing
@@ -182,64 +183,64 @@ func (b *builder) objections() {
 			code = fault.DropsClients
 		}
 		sameCause := func(f fault.Fault) bool { return f.Text == o.Text }
-		if i := slices.IndexFunc(b.out.VirtualServers, func(vs apitypes.VirtualServer) bool { return o.StopsOn(vs.Resource, vs.Director) }); i >= 0 {
-			b.critical(code, "%s", o).about(b.out.VirtualServers[i].Resource, o.Node)
-		} else if len(o.Resources) == 0 || !slices.ContainsFunc(lacksOf(b.state, o.Node, o.Resources[0]), sameCause) {
-			b.warn(code, "%s", o).about(only(o.Resources), o.Node)
+		if i := slices.IndexFunc(b.Out.VirtualServers, func(vs apitypes.VirtualServer) bool { return o.StopsOn(vs.Resource, vs.Director) }); i >= 0 {
+			b.Critical(code, "%s", o).About(b.Out.VirtualServers[i].Resource, o.Node)
+		} else if len(o.Resources) == 0 || !slices.ContainsFunc(lacksOf(b.State, o.Node, o.Resources[0]), sameCause) {
+			b.Warn(code, "%s", o).About(only(o.Resources), o.Node)
 		}
 	}
 }
 
 // judgedByPeer reports whether a resource is an address whose present node objects too. The check from a peer then
 // shows whether clients get through, as they do if their port is forwarded to a container.
-func (b *builder) judgedByPeer(all []Objection, resource string) bool {
-	return !slices.ContainsFunc(b.out.VirtualServers, func(vs apitypes.VirtualServer) bool { return vs.Resource == resource }) &&
+func judgedByPeer(b *report.Builder, all []Objection, resource string) bool {
+	return !slices.ContainsFunc(b.Out.VirtualServers, func(vs apitypes.VirtualServer) bool { return vs.Resource == resource }) &&
 		slices.ContainsFunc(all, func(o Objection) bool {
-			return slices.Contains(o.Resources, resource) && lookup.RunsOn(b.state, resource, o.Node)
+			return slices.Contains(o.Resources, resource) && lookup.RunsOn(b.State, resource, o.Node)
 		})
 }
 
 // failedServers also finds the changes of a virtual server that wait for the end of its maintenance.
-func (b *builder) failedServers() {
-	for _, vs := range b.out.VirtualServers {
+func failedServers(b *report.Builder) {
+	for _, vs := range b.Out.VirtualServers {
 		name := vs.Resource
-		if vs.Outdated && slices.ContainsFunc(b.out.Resources, func(r apitypes.Resource) bool { return unmanagedIn(r, name) }) {
-			b.warn(Deferred, "a change to %s is deferred until its maintenance ends; 'crm lb %[1]s' shows the servers in use", name).about(name, "")
+		if vs.Outdated && slices.ContainsFunc(b.Out.Resources, func(r apitypes.Resource) bool { return unmanagedIn(r, name) }) {
+			b.Warn(Deferred, "a change to %s is deferred until its maintenance ends; 'crm lb %[1]s' shows the servers in use", name).About(name, "")
 		}
 		if failed := failedOf(vs); len(failed) == 1 {
-			b.warn(ServerFailed, "server %s of %s has failed: %s", failed[0].Name, name, failed[0].Reason).about(name, "").since(lookup.Time(failed[0].Since))
+			b.Warn(ServerFailed, "server %s of %s has failed: %s", failed[0].Name, name, failed[0].Reason).About(name, "").WithSince(lookup.Time(failed[0].Since))
 		} else if len(failed) > 1 {
-			b.warn(ServerFailed, "%d of %d servers of %s have failed: see 'crm lb status %[3]s'", len(failed), len(vs.Servers), name).about(name, "")
+			b.Warn(ServerFailed, "%d of %d servers of %s have failed: see 'crm lb status %[3]s'", len(failed), len(vs.Servers), name).About(name, "")
 		}
 	}
 }
 
 // addressesWithoutVIP finds the virtual servers that run with vips and balance another address.
 // One that runs with no vip is reached in a way that the cluster does not know.
-func (b *builder) addressesWithoutVIP() {
-	if len(b.out.VirtualServers) == 0 {
+func addressesWithoutVIP(b *report.Builder) {
+	if len(b.Out.VirtualServers) == 0 {
 		return
 	}
-	c, configured, vips := b.state.Config.Policy, map[string]bool{}, []*policy.Resource{}
+	c, configured, vips := b.State.Config.Policy, map[string]bool{}, []*policy.Resource{}
 	for i := range c.Resources {
 		for _, address := range lb.AddressesOf(&c.Resources[i]) {
 			configured[address], vips = true, append(vips, &c.Resources[i])
 		}
 	}
-	for _, vs := range b.out.VirtualServers {
+	for _, vs := range b.Out.VirtualServers {
 		if vs.Director == "" || vs.Outdated || vs.Deleted || configured[vs.Address] {
 			continue
 		}
 		if i := slices.IndexFunc(vips, func(r *policy.Resource) bool { return lb.WithVirtualServers(c, r.ID)[vs.Resource] }); i >= 0 {
-			b.warn(AddressWithoutVIP, "%s listens on %s, which no vip provides, so it may be unreachable; the address of %s is %s",
-				vs.Resource, vs.Address, vips[i].ID, strings.Join(lb.AddressesOf(vips[i]), ", ")).about(vs.Resource, "")
+			b.Warn(AddressWithoutVIP, "%s listens on %s, which no vip provides, so it may be unreachable; the address of %s is %s",
+				vs.Resource, vs.Address, vips[i].ID, strings.Join(lb.AddressesOf(vips[i]), ", ")).About(vs.Resource, "")
 		}
 	}
 }
 
 // untiedVirtualServers finds those that nothing ties to their address, and that run on another node than it.
-func (b *builder) untiedVirtualServers() {
-	c := b.state.Config.Policy
+func untiedVirtualServers(b *report.Builder) {
+	c := b.State.Config.Policy
 	state.EachResource(c, func(vs *policy.Resource) {
 		address, err := netip.ParseAddr(lb.Params(vs)["address"])
 		if err != nil {
@@ -249,9 +250,9 @@ func (b *builder) untiedVirtualServers() {
 			if len(vip.Children) > 0 || !slices.Contains(lb.AddressesOf(vip), address.String()) {
 				return
 			}
-			here, there := only(mapkeys.Sorted(b.state.Instances(vs.ID))), only(mapkeys.Sorted(b.state.Instances(vip.ID)))
+			here, there := only(mapkeys.Sorted(b.State.Instances(vs.ID))), only(mapkeys.Sorted(b.State.Instances(vip.ID)))
 			if here != "" && there != "" && here != there && !tied(c, vs.ID, vip.ID) {
-				b.critical(Untied, "%s is unreachable, because it runs on %s while its address %s is on %s: add 'with = [%s]' to the virtual server", vs.ID, here, address, there, vip.ID).about(vs.ID, here)
+				b.Critical(Untied, "%s is unreachable, because it runs on %s while its address %s is on %s: add 'with = [%s]' to the virtual server", vs.ID, here, address, there, vip.ID).About(vs.ID, here)
 			}
 		})
 	})

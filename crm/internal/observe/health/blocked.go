@@ -9,6 +9,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/crm/internal/decide"
 	"github.com/holdfast-ha/holdfast/crm/internal/lookup"
+	"github.com/holdfast-ha/holdfast/crm/internal/observe/health/report"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 	"github.com/holdfast-ha/holdfast/internal/plain"
@@ -17,12 +18,12 @@ import (
 
 // listStranded lists what ran on nodes that are lost and not fenced, and what else waits for a failed fencing.
 // The plan starts these after the fencing, so it does not list them as blocked.
-func (b *builder) listStranded() {
-	for _, n := range b.out.Nodes {
+func listStranded(b *report.Builder) {
+	for _, n := range b.Out.Nodes {
 		if !n.Unclean || n.Remote {
 			continue
 		}
-		for _, p := range b.out.Placement {
+		for _, p := range b.Out.Placement {
 			if p.Node != n.Name || !lookup.Active(p) {
 				continue
 			}
@@ -33,59 +34,59 @@ func (b *builder) listStranded() {
 			switch {
 			case p.Unmanaged && !n.Maintenance:
 				text += "; not managed (maintenance), so it will stay stopped even after fencing"
-			case !p.Unmanaged && !b.wantedBeside(p):
+			case !p.Unmanaged && !wantedBeside(b, p):
 				continue
 			}
-			b.out.Stranded = append(b.out.Stranded, policy.Blocked{
+			b.Out.Stranded = append(b.Out.Stranded, policy.Blocked{
 				Task: task, Resource: p.Resource, Reasons: []policy.Reason{{Rule: "node-lost", Object: n.Name, Text: text}},
 			})
 		}
 	}
-	named, waiting := b.strandedNames(), lookup.BehindFailedFencing(b.state, b.decision)
+	named, waiting := strandedNames(b), lookup.BehindFailedFencing(b.State, b.Decision)
 	for _, id := range mapkeys.Sorted(waiting) {
 		if x := waiting[id]; (x.Task == policy.TaskStart || x.Task == policy.TaskPromote) && !named[state.BaseName(x.Resource)] {
 			named[state.BaseName(x.Resource)] = true
-			b.out.Stranded = append(b.out.Stranded, x)
+			b.Out.Stranded = append(b.Out.Stranded, x)
 		}
 	}
 }
 
-func (b *builder) strandedNames() map[string]bool {
+func strandedNames(b *report.Builder) map[string]bool {
 	named := map[string]bool{}
-	for _, x := range b.out.Stranded {
+	for _, x := range b.Out.Stranded {
 		named[state.BaseName(x.Resource)] = true
 	}
 	return named
 }
 
 // behindFailedFencing finds what runs now, and would wait for a failed fencing after a stop or a failure.
-func (b *builder) behindFailedFencing() {
-	named := b.strandedNames()
-	for _, node := range mapkeys.Sorted(b.state.Fencing) {
-		if !lookup.FencingFails(b.state, node) {
+func behindFailedFencing(b *report.Builder) {
+	named := strandedNames(b)
+	for _, node := range mapkeys.Sorted(b.State.Fencing) {
+		if !lookup.FencingFails(b.State, node) {
 			continue
 		}
 		var names []string
-		devices, without := lookup.FenceDevices(b.state), b.state.Without(node)
-		for _, p := range b.out.Placement {
+		devices, without := lookup.FenceDevices(b.State), b.State.Without(node)
+		for _, p := range b.Out.Placement {
 			name := state.BaseName(p.Resource)
 			if _, absent := slices.BinarySearch(without, name); lookup.Running(p) && p.Node != node && !absent && !named[name] && !devices[name] {
 				named[name], names = true, append(names, name)
 			}
 		}
 		if len(names) > 0 {
-			b.warn(AwaitsFencing, "%s may still be running %s: until the node is fenced, these resources cannot restart after a stop or a failure", node, plain.Few(names, 5)).on(node)
+			b.Warn(AwaitsFencing, "%s may still be running %s: until the node is fenced, these resources cannot restart after a stop or a failure", node, plain.Few(names, 5)).On(node)
 		}
 	}
 }
 
 // wantedBeside reports whether the plan replaces a lost instance on another node. Of a clone's instances, only the promoted one is replaced.
-func (b *builder) wantedBeside(lost policy.Placement) bool {
+func wantedBeside(b *report.Builder, lost policy.Placement) bool {
 	name, _, clone := strings.Cut(lost.Resource, ":")
 	if clone && lost.Role != policy.RolePromoted {
 		return false
 	}
-	return slices.ContainsFunc(b.decision.Plan.Placement, func(p policy.Placement) bool {
+	return slices.ContainsFunc(b.Decision.Plan.Placement, func(p policy.Placement) bool {
 		other, _, _ := strings.Cut(p.Resource, ":")
 		return other == name && p.Node != lost.Node && lookup.Active(p) && (!clone || p.Role == policy.RolePromoted)
 	})
@@ -98,14 +99,14 @@ const RuleDownSince = "down-since"
 // That one node is away is seldom why none can run a resource.
 var sideRules = []string{"standby", "offline", RuleDownSince, decide.RuleSpared, decide.RuleRetried, decide.RuleUntried}
 
-func (b *builder) blockedActions() {
-	stops, waiting, told := b.stopsByHand(), b.waitingMembers(), map[string]bool{}
+func blockedActions(b *report.Builder) {
+	stops, waiting, told := stopsByHand(b), waitingMembers(b), map[string]bool{}
 	for _, members := range waiting {
 		for _, name := range members {
 			told[name] = true
 		}
 	}
-	for _, x := range b.out.Blocked {
+	for _, x := range b.Out.Blocked {
 		if x.Task == policy.TaskStart && told[x.Resource] {
 			continue
 		}
@@ -113,7 +114,7 @@ func (b *builder) blockedActions() {
 		if x.Node != "" {
 			what += " on " + x.Node
 		}
-		e := b.critical(Blocked, "%s is blocked", what).about(x.Resource, x.Node)
+		e := b.Critical(Blocked, "%s is blocked", what).About(x.Resource, x.Node)
 		if members := waiting[x.Resource]; x.Task == policy.TaskStart && members != nil {
 			e.Text += " (and with it " + plain.Few(members, 3) + ")"
 		}
@@ -128,28 +129,28 @@ func (b *builder) blockedActions() {
 			}
 			e.Fix = cmp.Or(e.Fix, stops[why.Object])
 		}
-		if at := downSince(b.state, x.Resource); at > 0 {
-			e.since(time.Unix(at, 0).UTC())
+		if at := downSince(b.State, x.Resource); at > 0 {
+			e.WithSince(time.Unix(at, 0).UTC())
 		}
 	}
 }
 
 // stopsByHand has the commands that take back an operator's stop or demotion. The keys are what a reason may name:
 // the resource, its parts, and the colocations with it.
-func (b *builder) stopsByHand() map[string]string {
+func stopsByHand(b *report.Builder) map[string]string {
 	undo := map[string]string{}
-	if len(b.out.Blocked) == 0 {
+	if len(b.Out.Blocked) == 0 {
 		return undo
 	}
-	for _, m := range b.out.Manual {
-		role := policy.Role(b.state.Settings.Resources[m.Object].TargetRole)
+	for _, m := range b.Out.Manual {
+		role := policy.Role(b.State.Settings.Resources[m.Object].TargetRole)
 		if m.ID == "target-role-"+m.Object && (role == policy.RoleStopped || role == policy.RoleUnpromoted) {
-			for part := range state.Descendants(state.FindResource(b.config, m.Object)) {
+			for part := range state.Descendants(state.FindResource(b.Config, m.Object)) {
 				undo[part] = m.Undo
 			}
 		}
 	}
-	for _, k := range b.config.Constraints {
+	for _, k := range b.Config.Constraints {
 		if c := k.Colocation; c != nil && undo[c.With] != "" {
 			undo[c.ID] = undo[c.With]
 		}
@@ -158,10 +159,10 @@ func (b *builder) stopsByHand() map[string]string {
 }
 
 // addDownSince adds to each blocked start since when the resource does not run.
-func (b *builder) addDownSince() {
-	for i, x := range b.out.Blocked {
-		if at := downSince(b.state, x.Resource); x.Task == policy.TaskStart && at > 0 {
-			b.out.Blocked[i].Reasons = append(slices.Clip(x.Reasons), policy.Reason{ // the decision is shared
+func addDownSince(b *report.Builder) {
+	for i, x := range b.Out.Blocked {
+		if at := downSince(b.State, x.Resource); x.Task == policy.TaskStart && at > 0 {
+			b.Out.Blocked[i].Reasons = append(slices.Clip(x.Reasons), policy.Reason{ // the decision is shared
 				Rule: RuleDownSince, Object: x.Resource, Text: "it has not been running since " + time.Unix(at, 0).UTC().Format(lookup.TimeFormat),
 			})
 		}

@@ -7,67 +7,68 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
 	"github.com/holdfast-ha/holdfast/crm/internal/language/lint"
 	"github.com/holdfast-ha/holdfast/crm/internal/language/syntax"
+	"github.com/holdfast-ha/holdfast/crm/internal/observe/health/report"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
-func (b *builder) noDecision() {
-	if b.undecided != nil {
-		b.warn(NoDecision, "the policy engine has failed, so nothing is started, stopped or recovered: %v", b.undecided)
+func noDecision(b *report.Builder) {
+	if b.Undecided != nil {
+		b.Warn(NoDecision, "the policy engine has failed, so nothing is started, stopped or recovered: %v", b.Undecided)
 	}
 }
 
-func (b *builder) riskyOptions() {
-	if !b.out.Options.Fencing {
-		b.warn(lint.FencingDisabled, "fencing is switched off (fencing-enabled=false): after the loss of a node, two nodes may write to the same data").
-			fix("crm configure property fencing-enabled=true")
+func riskyOptions(b *report.Builder) {
+	if !b.Out.Options.Fencing {
+		b.Warn(lint.FencingDisabled, "fencing is switched off (fencing-enabled=false): after the loss of a node, two nodes may write to the same data").
+			WithFix("crm configure property fencing-enabled=true")
 	}
-	if !b.fences() && b.cluster.Alone == apitypes.AloneReady && b.cluster.Quorum && b.needsQuorum() {
-		b.warn(TakeoverByHand, "%s", b.cluster.Takeover())
+	if !fences(b) && b.Cluster.Alone == apitypes.AloneReady && b.Cluster.Quorum && needsQuorum(b) {
+		b.Warn(TakeoverByHand, "%s", b.Cluster.Takeover())
 	}
-	if b.out.Options.FencingUnneeded && len(b.out.Jobs) > 0 {
-		b.warn(Unfenceable, "there is no fence device: a job that runs on a lost node waits for 'crm node confirm-off'")
+	if b.Out.Options.FencingUnneeded && len(b.Out.Jobs) > 0 {
+		b.Warn(Unfenceable, "there is no fence device: a job that runs on a lost node waits for 'crm node confirm-off'")
 	}
-	if b.out.Options.NoMajority {
-		b.warn(lint.MajorityIgnored, "quorum is ignored (no-quorum-policy=ignore): an isolated node keeps its resources running, and only fencing prevents them from running twice").
-			fix("crm configure property no-quorum-policy=stop")
+	if b.Out.Options.NoMajority {
+		b.Warn(lint.MajorityIgnored, "quorum is ignored (no-quorum-policy=ignore): an isolated node keeps its resources running, and only fencing prevents them from running twice").
+			WithFix("crm configure property no-quorum-policy=stop")
 	}
 }
 
-func (b *builder) notConfigured() {
-	if b.state.Config.Version == 0 && b.joined() {
-		b.warn(NotConfigured, "nothing is configured yet: run 'crm apply FILE'")
+func notConfigured(b *report.Builder) {
+	if b.State.Config.Version == 0 && joined(b) {
+		b.Warn(NotConfigured, "nothing is configured yet: run 'crm apply FILE'")
 	}
 }
 
 // catchingUp warns of a state from before this daemon's start. The daemon has quorum as soon as it hears a leader,
 // but its state may still show it as the member that it was before it was fenced.
-func (b *builder) catchingUp() {
-	self := b.cluster.Self
-	switch n := b.state.Nodes[self]; {
-	case b.joined():
-	case b.state.Config.Version == 0:
-		b.warn(CatchingUp, "%s is catching up with the cluster, and has not read the configuration yet", self).on(self)
-	case b.cluster.Quorum && n != nil && n.Phase == state.PhaseMember:
-		b.warn(CatchingUp, "%s is catching up with the cluster, so this status may be out of date", self).on(self)
+func catchingUp(b *report.Builder) {
+	self := b.Cluster.Self
+	switch n := b.State.Nodes[self]; {
+	case joined(b):
+	case b.State.Config.Version == 0:
+		b.Warn(CatchingUp, "%s is catching up with the cluster, and has not read the configuration yet", self).On(self)
+	case b.Cluster.Quorum && n != nil && n.Phase == state.PhaseMember:
+		b.Warn(CatchingUp, "%s is catching up with the cluster, so this status may be out of date", self).On(self)
 	}
 }
 
 // joined reports whether this daemon has applied its own join, which it proposes once it has caught up with the log.
 // Until then its state may be any state of the past.
-func (b *builder) joined() bool {
-	n := b.state.Nodes[b.cluster.Self]
+func joined(b *report.Builder) bool {
+	n := b.State.Nodes[b.Cluster.Self]
 	if n == nil || n.Phase != state.PhaseMember {
 		return false
 	}
-	return !slices.ContainsFunc(b.cluster.Members, func(m apitypes.Member) bool {
-		return m.Name == b.cluster.Self && (m.Boot > n.Boot || m.Boot == n.Boot && m.Incarnation > n.Incarnation)
+	return !slices.ContainsFunc(b.Cluster.Members, func(m apitypes.Member) bool {
+		return m.Name == b.Cluster.Self && (m.Boot > n.Boot || m.Boot == n.Boot && m.Incarnation > n.Incarnation)
 	})
 }
 
-func (b *builder) orderLoops() {
-	for _, p := range policy.OrderLoops(b.state.Config.Policy) {
-		b.warn(syntax.OrderLoop, "%s", p.Text).At = p.Pos
+func orderLoops(b *report.Builder) {
+	for _, p := range policy.OrderLoops(b.State.Config.Policy) {
+		b.Warn(syntax.OrderLoop, "%s", p.Text).At = p.Pos
 	}
 }
 
@@ -80,8 +81,8 @@ func AclsWait(c *state.Config) bool { return !c.Cluster.ACLs && config.ACLsEnabl
 // AclsWaitText is the warning for [AclsWait].
 const AclsWaitText = "enable-acl was set under a version that did not enforce it, so the acl blocks grant nothing yet: review 'crm access list', then set it to false and to true"
 
-func (b *builder) unenforcedACLs() {
-	if AclsWait(&b.state.Config) {
-		b.warn(ACLsNotEnforced, "%s", AclsWaitText)
+func unenforcedACLs(b *report.Builder) {
+	if AclsWait(&b.State.Config) {
+		b.Warn(ACLsNotEnforced, "%s", AclsWaitText)
 	}
 }

@@ -8,6 +8,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/finding"
 	"github.com/holdfast-ha/holdfast/crm/internal/language/lint"
 	"github.com/holdfast-ha/holdfast/crm/internal/lookup"
+	"github.com/holdfast-ha/holdfast/crm/internal/observe/health/report"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/internal/lists"
 	"github.com/holdfast-ha/holdfast/policy"
@@ -68,12 +69,12 @@ func RunsWithout(danger finding.Finding, placement []policy.Placement) string {
 }
 
 // dangerousConfiguration is critical once the harm has come.
-func (b *builder) dangerousConfiguration() {
-	for _, f := range b.dangers {
-		if node := RunsWithout(f, b.out.Placement); node != "" {
+func dangerousConfiguration(b *report.Builder) {
+	for _, f := range b.Dangers {
+		if node := RunsWithout(f, b.Out.Placement); node != "" {
 			f.Level, f.Node = finding.Critical, node
 			f.Text = fmt.Sprintf("%s runs on %s without %s, and no constraint keeps them together: put both into one group", f.Resource, node, f.Object)
 		}
-		b.found = append(b.found, f)
+		b.Found = append(b.Found, f)
 	}
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/finding"
 	"github.com/holdfast-ha/holdfast/crm/internal/lookup"
 	"github.com/holdfast-ha/holdfast/crm/internal/node/backend"
+	"github.com/holdfast-ha/holdfast/crm/internal/observe/health/report"
 	"github.com/holdfast-ha/holdfast/crm/internal/service/db"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/internal/datagate"
@@ -36,87 +37,87 @@ var databaseCodes = []finding.Explanation{
 
 // listDatabases describes every instance of each replicated database. Only the primary of the record is
 // believed about lags: another one that still runs has been replaced.
-func (b *builder) listDatabases(node backend.Backend) {
-	state.EachResource(b.config, func(c *policy.Resource) {
-		if !db.Replicated(c) || !lookup.Promotable(b.config, c.ID) {
+func listDatabases(b *report.Builder, node backend.Backend) {
+	state.EachResource(b.Config, func(c *policy.Resource) {
+		if !db.Replicated(c) || !lookup.Promotable(b.Config, c.ID) {
 			return
 		}
-		views := lists.Map(b.out.Nodes, func(n apitypes.Node) policy.NodeView { return n.NodeView })
-		d := db.Scene{State: b.state, Config: b.config, Nodes: views, Placed: b.placed[c.ID], Quorum: b.cluster.Quorum, Barred: b.outlook.Barred}.Describe(c)
-		lags := backend.LagsOf(node, c.ID, db.ReadReplication(b.state, c).Primary)
+		views := lists.Map(b.Out.Nodes, func(n apitypes.Node) policy.NodeView { return n.NodeView })
+		d := db.Scene{State: b.State, Config: b.Config, Nodes: views, Placed: b.Placed[c.ID], Quorum: b.Cluster.Quorum, Barred: b.Outlook.Barred}.Describe(c)
+		lags := backend.LagsOf(node, c.ID, db.ReadReplication(b.State, c).Primary)
 		for i := range d.Instances {
 			in := &d.Instances[i]
 			if lag, known := lags[in.Node]; known && in.Role != "" && in.Role != apitypes.Primary {
 				in.Lag = &lag
 			}
 		}
-		b.out.Databases = append(b.out.Databases, d)
+		b.Out.Databases = append(b.Out.Databases, d)
 	})
 }
 
 // differingData finds the nodes whose data is waiting for an operator's decision, and decisions that are not yet carried out.
-func (b *builder) differingData() {
-	for _, c := range db.WithRecords(b.config) {
-		for _, node := range mapkeys.Sorted(b.state.Nodes) {
-			if held, is := db.HeldOn(b.state, c.ID, node); is && !slices.Contains(lookup.PromotedNodes(b.placed[c.ID]), node) {
-				b.critical(DataDiffers, "%s: %s", c.ID, held.Describe(node)).about(c.ID, node).fix("crm db status " + c.ID)
+func differingData(b *report.Builder) {
+	for _, c := range db.WithRecords(b.Config) {
+		for _, node := range mapkeys.Sorted(b.State.Nodes) {
+			if held, is := db.HeldOn(b.State, c.ID, node); is && !slices.Contains(lookup.PromotedNodes(b.Placed[c.ID]), node) {
+				b.Critical(DataDiffers, "%s: %s", c.ID, held.Describe(node)).About(c.ID, node).WithFix("crm db status " + c.ID)
 			}
-			if why := b.state.Nodes[node].Attributes[c.ID+datagate.UnkeptSuffix]; why != "" {
-				b.critical(CannotKeep, "%s: the data on %s cannot be set aside: %s", c.ID, node, why).about(c.ID, node)
+			if why := b.State.Nodes[node].Attributes[c.ID+datagate.UnkeptSuffix]; why != "" {
+				b.Critical(CannotKeep, "%s: the data on %s cannot be set aside: %s", c.ID, node, why).About(c.ID, node)
 			}
 		}
-		if node := db.Chosen(b.state, c); node != "" {
-			b.warn(PrimaryChosen, "%s is waiting for the promotion of %s, which an operator has chosen", c.ID, node).about(c.ID, node)
+		if node := db.Chosen(b.State, c); node != "" {
+			b.Warn(PrimaryChosen, "%s is waiting for the promotion of %s, which an operator has chosen", c.ID, node).About(c.ID, node)
 		}
 	}
 }
 
 // replication lists the databases that have a promoted instance, and finds those where no replica may take over.
-func (b *builder) replication() {
-	state.EachResource(b.config, func(c *policy.Resource) {
-		if !db.KeepsRecord(c) || b.state.FollowsSite(c.ID) {
+func replication(b *report.Builder) {
+	state.EachResource(b.Config, func(c *policy.Resource) {
+		if !db.KeepsRecord(c) || b.State.FollowsSite(c.ID) {
 			return
 		}
-		r := db.ReadReplication(b.state, c)
-		if db.AllUnfit(b.state, c.ID, r.Replicas) {
+		r := db.ReadReplication(b.State, c)
+		if db.AllUnfit(b.State, c.ID, r.Replicas) {
 			r.Replicas, r.Synchronous = nil, false
 		}
-		if slices.Contains(lookup.PromotedNodes(b.placed[c.ID]), r.Primary) {
-			b.out.Replication = append(b.out.Replication, r)
+		if slices.Contains(lookup.PromotedNodes(b.Placed[c.ID]), r.Primary) {
+			b.Out.Replication = append(b.Out.Replication, r)
 		}
-		if text := b.noTakeover(c, r); text != "" {
-			b.warn(NoTakeover, "%s", text).about(c.ID, "")
+		if text := noTakeover(b, c, r); text != "" {
+			b.Warn(NoTakeover, "%s", text).About(c.ID, "")
 		}
 	})
 }
 
 // noTakeover says why no replica of a database may take over and what to do, or is "".
-func (b *builder) noTakeover(c *policy.Resource, r apitypes.Replication) string {
+func noTakeover(b *report.Builder, c *policy.Resource, r apitypes.Replication) string {
 	roles, unmanaged, scored := map[string]policy.Role{}, map[string]bool{}, false
-	for _, p := range b.placed[c.ID] {
-		if n := b.state.Nodes[p.Node]; n != nil && lookup.Active(p) {
+	for _, p := range b.Placed[c.ID] {
+		if n := b.State.Nodes[p.Node]; n != nil && lookup.Active(p) {
 			roles[p.Node], unmanaged[p.Node] = p.Role, p.Unmanaged
 			scored = scored || p.Role == policy.RolePromoted || n.Attributes["master-"+c.ID] != ""
 		}
 	}
 	switch {
-	case r.Primary == "" || db.OfOtherSite(r) || db.Chosen(b.state, c) != "" || len(roles) == 0 || len(b.state.Nodes) < 2:
+	case r.Primary == "" || db.OfOtherSite(r) || db.Chosen(b.State, c) != "" || len(roles) == 0 || len(b.State.Nodes) < 2:
 		return ""
 	case roles[r.Primary] == "" && !scored:
 		return fmt.Sprintf("%s has no primary, because the running replicas may be missing commits from %s: %s",
-			c.ID, r.Primary, b.bringBack(c.ID, r.Primary))
+			c.ID, r.Primary, bringBack(b, c.ID, r.Primary))
 	case roles[r.Primary] == policy.RolePromoted && !unmanaged[r.Primary] && len(r.Replicas) > 0 && !slices.ContainsFunc(r.Replicas, func(node string) bool { return !unmanaged[node] }):
 		return fmt.Sprintf("no replica of %s may take over from %s until the maintenance of %s has ended", c.ID, r.Primary, strings.Join(r.Replicas, " or "))
 	case roles[r.Primary] != policy.RolePromoted || len(r.Replicas) > 0:
 		return ""
 	}
 	var why []string
-	for _, node := range mapkeys.Sorted(b.state.Nodes) {
+	for _, node := range mapkeys.Sorted(b.State.Nodes) {
 		switch {
 		case node == r.Primary:
 		case roles[node] == "":
-			why = append(why, "no replica runs on "+node+" ("+b.bringBack(c.ID, node)+")")
-		case lookup.DegradedOn(b.state, c.ID, node) != "": // its own finding says why
+			why = append(why, "no replica runs on "+node+" ("+bringBack(b, c.ID, node)+")")
+		case lookup.DegradedOn(b.State, c.ID, node) != "": // its own finding says why
 			why = append(why, "the replica on "+node+" is not ready")
 		case unmanaged[node]:
 			why = append(why, "the replica on "+node+" is in maintenance, and is stopped or behind")
@@ -128,14 +129,14 @@ func (b *builder) noTakeover(c *policy.Resource, r apitypes.Replication) string 
 }
 
 // bringBack says how a node gets its instance of a database again.
-func (b *builder) bringBack(resource, node string) string {
-	if n := b.state.Nodes[node]; n == nil || n.Phase != state.PhaseMember {
+func bringBack(b *report.Builder, resource, node string) string {
+	if n := b.State.Nodes[node]; n == nil || n.Phase != state.PhaseMember {
 		return "bring " + node + " back"
 	}
-	if b.state.Settings.Nodes[node].Quarantine != "" {
+	if b.State.Settings.Nodes[node].Quarantine != "" {
 		return "crm node online " + node + ", or wait: automatic standby ends when there has been no primary for 30 s"
 	}
-	if slices.ContainsFunc(b.out.Nodes, func(n apitypes.Node) bool { return n.Name == node && n.Standby }) {
+	if slices.ContainsFunc(b.Out.Nodes, func(n apitypes.Node) bool { return n.Name == node && n.Standby }) {
 		return "crm node online " + node
 	}
 	return "see crm explain " + resource + " " + node

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
+	"github.com/holdfast-ha/holdfast/crm/internal/observe/health/report"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/policy"
 )
@@ -23,18 +24,18 @@ func TestStatusSaysWhyNoReplicaMayTakeOver(t *testing.T) {
 		{none, none, "", "", ""},
 	} {
 		c := policy.Resource{ID: "db", Class: "holdfast", Type: "postgres"}
-		b := &builder{
-			state: &state.State{
+		b := &report.Builder{
+			State: &state.State{
 				Attributes: map[string]string{"postgres-db": `{"primary":"n1","may":[` + x.may + `]}`},
 				Nodes:      map[string]*state.Node{"n1": {Phase: state.PhaseMember}, "n2": {Attributes: map[string]string{"master-db": x.score}}},
 			},
-			out:    &apitypes.Status{Nodes: []apitypes.Node{{NodeView: policy.NodeView{Name: "n1", Standby: true}}}},
-			placed: map[string][]policy.Placement{"db": {{Node: "n1", Role: x.n1}, {Node: "n2", Role: x.n2}}},
+			Out:    &apitypes.Status{Nodes: []apitypes.Node{{NodeView: policy.NodeView{Name: "n1", Standby: true}}}},
+			Placed: map[string][]policy.Placement{"db": {{Node: "n1", Role: x.n1}, {Node: "n2", Role: x.n2}}},
 		}
-		b.state.Config.Policy = &policy.Config{Resources: []policy.Resource{c}}
-		b.config = b.state.Config.Policy
-		b.replication()
-		if got := strings.Join(b.found.Texts(), "\n"); !strings.Contains(got, x.want) || x.want == "" && got != "" {
+		b.State.Config.Policy = &policy.Config{Resources: []policy.Resource{c}}
+		b.Config = b.State.Config.Policy
+		replication(b)
+		if got := strings.Join(b.Found.Texts(), "\n"); !strings.Contains(got, x.want) || x.want == "" && got != "" {
 			t.Errorf("%+v: %q", x, got)
 		}
 	}
@@ -42,19 +43,19 @@ func TestStatusSaysWhyNoReplicaMayTakeOver(t *testing.T) {
 
 func TestAdviceKnowsMaintenanceAndAutomaticStandby(t *testing.T) {
 	c := &policy.Resource{ID: "db", Type: "mariadb"}
-	b := &builder{
-		state:  &state.State{Nodes: map[string]*state.Node{"n1": {Phase: state.PhaseMember}, "n2": {Phase: state.PhaseMember}}},
-		out:    &apitypes.Status{},
-		placed: map[string][]policy.Placement{"db": {{Node: "n1", Role: policy.RolePromoted}, {Node: "n2", Role: policy.RoleUnpromoted, Unmanaged: true}}},
+	b := &report.Builder{
+		State:  &state.State{Nodes: map[string]*state.Node{"n1": {Phase: state.PhaseMember}, "n2": {Phase: state.PhaseMember}}},
+		Out:    &apitypes.Status{},
+		Placed: map[string][]policy.Placement{"db": {{Node: "n1", Role: policy.RolePromoted}, {Node: "n2", Role: policy.RoleUnpromoted, Unmanaged: true}}},
 	}
-	b.state.Config.Policy = &policy.Config{Resources: []policy.Resource{*c}}
-	mustSay(t, b.noTakeover(c, apitypes.Replication{Primary: "n1", Replicas: []string{"n2"}}), "until the maintenance of n2 has ended")
-	if got := b.noTakeover(c, apitypes.Replication{Primary: "n1"}); !strings.Contains(got, "n2 is in maintenance") {
+	b.State.Config.Policy = &policy.Config{Resources: []policy.Resource{*c}}
+	mustSay(t, noTakeover(b, c, apitypes.Replication{Primary: "n1", Replicas: []string{"n2"}}), "until the maintenance of n2 has ended")
+	if got := noTakeover(b, c, apitypes.Replication{Primary: "n1"}); !strings.Contains(got, "n2 is in maintenance") {
 		t.Errorf("in maintenance: %q", got)
 	}
-	b.placed["db"] = b.placed["db"][1:]
-	b.state.Settings.Nodes = map[string]state.NodeSetting{"n1": {Standby: true, Quarantine: "fenced 3 times"}}
-	if got := b.noTakeover(c, apitypes.Replication{Primary: "n1"}); !strings.Contains(got, "automatic standby ends") {
+	b.Placed["db"] = b.Placed["db"][1:]
+	b.State.Settings.Nodes = map[string]state.NodeSetting{"n1": {Standby: true, Quarantine: "fenced 3 times"}}
+	if got := noTakeover(b, c, apitypes.Replication{Primary: "n1"}); !strings.Contains(got, "automatic standby ends") {
 		t.Errorf("in automatic standby: %q", got)
 	}
 }
@@ -72,15 +73,15 @@ func mustSay(t *testing.T, text string, words ...string) {
 func TestADegradedReplicaIsNotReady(t *testing.T) {
 	c := &policy.Resource{ID: "db", Class: "holdfast", Type: "postgres"}
 	copying := policy.OpRecord{ID: "db_monitor_10000", Operation: policy.TaskMonitor, IntervalMS: 10000, CallID: 1, RC: 190, ExitReason: "it is being copied"}
-	b := &builder{
-		state: &state.State{Nodes: map[string]*state.Node{
+	b := &report.Builder{
+		State: &state.State{Nodes: map[string]*state.Node{
 			"n1": {Phase: state.PhaseMember},
 			"n2": {Phase: state.PhaseMember, History: map[string]*state.ResourceHistory{"db": {Records: map[string]policy.OpRecord{copying.ID: copying}}}},
 		}},
-		placed: map[string][]policy.Placement{"db": {{Node: "n1", Role: policy.RolePromoted}, {Node: "n2", Role: policy.RoleUnpromoted}}},
+		Placed: map[string][]policy.Placement{"db": {{Node: "n1", Role: policy.RolePromoted}, {Node: "n2", Role: policy.RoleUnpromoted}}},
 	}
-	b.state.Config.Policy = &policy.Config{Resources: []policy.Resource{*c}}
-	if got := b.noTakeover(c, apitypes.Replication{Primary: "n1"}); got != "no replica of db may take over from n1: the replica on n2 is not ready" {
+	b.State.Config.Policy = &policy.Config{Resources: []policy.Resource{*c}}
+	if got := noTakeover(b, c, apitypes.Replication{Primary: "n1"}); got != "no replica of db may take over from n1: the replica on n2 is not ready" {
 		t.Error(got)
 	}
 }

@@ -7,6 +7,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/crm/internal/decide"
 	"github.com/holdfast-ha/holdfast/crm/internal/finding"
+	"github.com/holdfast-ha/holdfast/crm/internal/observe/health/report"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/policy"
 )
@@ -163,8 +164,8 @@ func OwedText(actions []policy.Action) string {
 }
 
 // deferredActions notes the interruptions that follow when the maintenance ends. Nothing is wrong yet.
-func (b *builder) deferredActions() {
-	if actions := Owed(b.state, b.decision); slices.ContainsFunc(actions, Interrupts) {
-		b.add(Deferred, finding.Note, "%s", OwedText(actions))
+func deferredActions(b *report.Builder) {
+	if actions := Owed(b.State, b.Decision); slices.ContainsFunc(actions, Interrupts) {
+		b.Add(Deferred, finding.Note, "%s", OwedText(actions))
 	}
 }

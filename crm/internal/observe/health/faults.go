@@ -9,81 +9,82 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/decide"
 	"github.com/holdfast-ha/holdfast/crm/internal/fault"
 	"github.com/holdfast-ha/holdfast/crm/internal/finding"
+	"github.com/holdfast-ha/holdfast/crm/internal/observe/health/report"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 )
 
 // slowDisk finds a write to this node's log that hangs.
-func (b *builder) slowDisk() {
-	if c := b.cluster; c.DiskAge > 5000 {
-		b.warn(DiskSlow, "a write to the disk of %s has been pending for %.1f s", c.Self, float64(c.DiskAge)/1000).on(c.Self)
+func slowDisk(b *report.Builder) {
+	if c := b.Cluster; c.DiskAge > 5000 {
+		b.Warn(DiskSlow, "a write to the disk of %s has been pending for %.1f s", c.Self, float64(c.DiskAge)/1000).On(c.Self)
 	}
 }
 
 // ownFaults finds what the answering node knows of itself. That is newer than its report in the log.
-func (b *builder) ownFaults() {
-	c := b.cluster
+func ownFaults(b *report.Builder) {
+	c := b.Cluster
 	for _, f := range apitypes.Ailments(c) {
 		switch f.Code {
 		case fault.Stalled, fault.Stray, fault.AddressMissing: // these have checks of their own
 		case fault.TableDamaged, fault.PortClosed, fault.StoreBroken, fault.StoreUnserved, fault.NoSpace, fault.InternalError, fault.PendingOff:
-			b.warnOn(c.Self, f.Code, f.Text)
+			warnOn(b, c.Self, f.Code, f.Text)
 		default: // its text names the node or the link
-			b.found = append(b.found, f)
+			b.Found = append(b.Found, f)
 		}
 	}
-	b.warnOn(c.Self, fault.StartsAtBoot, c.AtBoot...)
-	if lacks := b.ownReport().Of(fault.Lacks...); len(lacks) > 0 && len(c.Unfit) > 0 {
-		b.warnOfFaults(c.Self, lacks)
+	warnOn(b, c.Self, fault.StartsAtBoot, c.AtBoot...)
+	if lacks := ownReport(b).Of(fault.Lacks...); len(lacks) > 0 && len(c.Unfit) > 0 {
+		warnOfFaults(b, c.Self, lacks)
 	} else {
-		b.warnOn(c.Self, fault.CannotStart, c.Unfit...)
+		warnOn(b, c.Self, fault.CannotStart, c.Unfit...)
 	}
-	b.warnOfFaults(c.Self, b.ownReport().Of(fault.Hazards...))
-	b.warnOfFaults(c.Self, b.ownReport().Of(fault.Strains...))
-	b.warnOfFaults(c.Self, b.ownReport().Of(fault.PortUnopened, fault.ClockWrong, fault.SBDDiskLost, fault.CredentialExpiring, fault.StoreCertificate))
-	b.warnOn(c.Self, fault.AlertsLost, c.LostAlerts...)
+	warnOfFaults(b, c.Self, ownReport(b).Of(fault.Hazards...))
+	warnOfFaults(b, c.Self, ownReport(b).Of(fault.Strains...))
+	warnOfFaults(b, c.Self, ownReport(b).Of(fault.PortUnopened, fault.ClockWrong, fault.SBDDiskLost, fault.CredentialExpiring, fault.StoreCertificate))
+	warnOn(b, c.Self, fault.AlertsLost, c.LostAlerts...)
 }
 
 // ownReport is what the log has of this node's faults, with their subjects. Without quorum it may be out of date, and is empty.
-func (b *builder) ownReport() fault.List {
-	if n := b.state.Nodes[b.cluster.Self]; b.cluster.Quorum && n != nil && n.Phase == state.PhaseMember {
+func ownReport(b *report.Builder) fault.List {
+	if n := b.State.Nodes[b.Cluster.Self]; b.Cluster.Quorum && n != nil && n.Phase == state.PhaseMember {
 		return n.Faults()
 	}
 	return nil
 }
 
 // reportedFaults finds what the other members have reported of themselves, and the disks that are mounted outside the cluster.
-func (b *builder) reportedFaults() {
-	for _, name := range mapkeys.Sorted(b.state.Nodes) {
-		n := b.state.Nodes[name]
+func reportedFaults(b *report.Builder) {
+	for _, name := range mapkeys.Sorted(b.State.Nodes) {
+		n := b.State.Nodes[name]
 		aside := n.MountedAside()
 		for _, rsc := range mapkeys.Sorted(aside) {
-			b.warn(fault.MountedAside, "%s", decide.AsideText(rsc, name, aside[rsc])).about(rsc, name)
+			b.Warn(fault.MountedAside, "%s", decide.AsideText(rsc, name, aside[rsc])).About(rsc, name)
 		}
-		if name != b.cluster.Self && n.Phase == state.PhaseMember {
-			b.warnOfFaults(name, n.Faults())
+		if name != b.Cluster.Self && n.Phase == state.PhaseMember {
+			warnOfFaults(b, name, n.Faults())
 		}
 	}
 }
 
 // warnOn puts a node's name before sentences that speak of "here".
-func (b *builder) warnOn(node string, code finding.Code, texts ...string) {
+func warnOn(b *report.Builder, node string, code finding.Code, texts ...string) {
 	for _, text := range texts {
-		b.warn(code, "%s: %s", node, text).on(node)
+		b.Warn(code, "%s: %s", node, text).On(node)
 	}
 }
 
-func (b *builder) warnOfFaults(node string, faults fault.List) {
+func warnOfFaults(b *report.Builder, node string, faults fault.List) {
 	for _, f := range faults.Findings() {
-		b.warn(f.Code, "%s: %s", node, f.Text).about(f.Resource, node)
+		b.Warn(f.Code, "%s: %s", node, f.Text).About(f.Resource, node)
 	}
 }
 
 // brokenPaths leaves out the answering node, whose status shows the other member as away.
-func (b *builder) brokenPaths() {
-	for _, p := range BrokenPaths(b.state) {
-		if p.Node != b.cluster.Self {
-			b.warn(fault.Unheard, "%s", p).on(p.Node)
+func brokenPaths(b *report.Builder) {
+	for _, p := range BrokenPaths(b.State) {
+		if p.Node != b.Cluster.Self {
+			b.Warn(fault.Unheard, "%s", p).On(p.Node)
 		}
 	}
 }
@@ -149,14 +150,14 @@ func describeStray(st *state.State, name, remedy string) (text string, twice boo
 }
 
 // strays finds the copies that the cluster did not start. It is critical if a resource is known to run twice.
-func (b *builder) strays() {
-	reported := len(b.ownReport().Of(fault.Stray)) > 0
+func strays(b *report.Builder) {
+	reported := len(ownReport(b).Of(fault.Stray)) > 0
 	if !reported {
-		b.warnOn(b.cluster.Self, fault.Stray, b.cluster.Strays...)
+		warnOn(b, b.Cluster.Self, fault.Stray, b.Cluster.Strays...)
 	}
-	for _, f := range reportedStrays(b.state) {
-		if b.state.Nodes[f.Node].Phase == state.PhaseMember && (reported || f.Node != b.cluster.Self) {
-			b.found = append(b.found, f)
+	for _, f := range reportedStrays(b.State) {
+		if b.State.Nodes[f.Node].Phase == state.PhaseMember && (reported || f.Node != b.Cluster.Self) {
+			b.Found = append(b.Found, f)
 		}
 	}
 }

@@ -11,45 +11,46 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/fencejob"
 	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
 	"github.com/holdfast-ha/holdfast/crm/internal/lookup"
+	"github.com/holdfast-ha/holdfast/crm/internal/observe/health/report"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/fencing"
 	"github.com/holdfast-ha/holdfast/fencing/builtin/watchdogonly"
 	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 )
 
-func (b *builder) listFencing() {
-	for _, target := range mapkeys.Sorted(b.state.Fencing) {
-		f := b.state.Fencing[target]
-		b.out.Fencing = append(b.out.Fencing, apitypes.Fencing{
+func listFencing(b *report.Builder) {
+	for _, target := range mapkeys.Sorted(b.State.Fencing) {
+		f := b.State.Fencing[target]
+		b.Out.Fencing = append(b.Out.Fencing, apitypes.Fencing{
 			ID: f.ID, Target: f.Target, Boot: f.Boot, Action: f.Action, Reason: f.Reason, Requested: f.Requested, Executor: f.Executor,
 			Attempt: f.Attempt, Running: f.Running, Retry: lookup.Time(f.Retry), Begun: lookup.Time(f.Begun), LastError: f.LastError,
 		})
 	}
-	for _, f := range slices.Backward(b.state.FenceLog) {
-		b.out.FenceLog = append(b.out.FenceLog, apitypes.FenceRecord{
+	for _, f := range slices.Backward(b.State.FenceLog) {
+		b.Out.FenceLog = append(b.Out.FenceLog, apitypes.FenceRecord{
 			ID: f.ID, Target: f.Target, Boot: f.Boot, Action: f.Action, OK: f.OK, Error: f.Error, Reason: f.Reason, Executor: f.Executor,
 			Requested: f.Requested, Receipt: f.Receipt, Begun: lookup.Time(f.Begun), Ended: lookup.Time(f.Ended), Index: f.Index,
 			Doubts: f.Doubts,
 		})
 	}
-	for _, d := range b.state.FenceDoubts {
-		b.out.FenceDoubts = append(b.out.FenceDoubts, apitypes.FenceDoubt{Device: d.Device, Target: d.Target, Hit: d.Hit, Foreign: d.Foreign, Text: d.Text, At: lookup.Time(d.At)})
+	for _, d := range b.State.FenceDoubts {
+		b.Out.FenceDoubts = append(b.Out.FenceDoubts, apitypes.FenceDoubt{Device: d.Device, Target: d.Target, Hit: d.Hit, Foreign: d.Foreign, Text: d.Text, At: lookup.Time(d.At)})
 	}
 }
 
 // wrongDevices finds the devices that reported a node as off while it ran.
-func (b *builder) wrongDevices() {
-	for _, d := range b.out.FenceDoubts {
-		b.critical(DeviceWrong, "%s", d).about(d.Device, d.Target).since(d.At)
+func wrongDevices(b *report.Builder) {
+	for _, d := range b.Out.FenceDoubts {
+		b.Critical(DeviceWrong, "%s", d).About(d.Device, d.Target).WithSince(d.At)
 	}
 }
 
-func (b *builder) fencingUnderWay() {
-	for _, x := range b.out.Fencing {
+func fencingUnderWay(b *report.Builder) {
+	for _, x := range b.Out.Fencing {
 		if x.LastError != "" {
-			b.critical(FencingFailed, "fencing of %s failed: %s", x.Target, x.LastError).on(x.Target).since(x.Begun)
+			b.Critical(FencingFailed, "fencing of %s failed: %s", x.Target, x.LastError).On(x.Target).WithSince(x.Begun)
 		} else {
-			b.warn(BeingFenced, "node %s is being fenced", x.Target).on(x.Target).since(x.Begun)
+			b.Warn(BeingFenced, "node %s is being fenced", x.Target).On(x.Target).WithSince(x.Begun)
 		}
 	}
 }
@@ -57,42 +58,42 @@ func (b *builder) fencingUnderWay() {
 // lateHeartbeat is how long after a fencing a heartbeat may still have been on its way.
 const lateHeartbeat = 3 * time.Second
 
-func (b *builder) fencedAndRunning() {
-	for _, m := range b.cluster.Members {
-		n := b.state.Nodes[m.Name]
-		if n != nil && n.Phase == state.PhaseDown && n.Fenced && !n.Watchdog.Expired && m.State == "up" && m.Boot == n.Boot && (m.Name == b.cluster.Self || m.LastHeard.Sub(lookup.Time(n.Since)) > lateHeartbeat) {
-			b.warn(FencedStillRuns, "node %s was fenced and still runs: it can join again only after a reboot", m.Name).on(m.Name)
+func fencedAndRunning(b *report.Builder) {
+	for _, m := range b.Cluster.Members {
+		n := b.State.Nodes[m.Name]
+		if n != nil && n.Phase == state.PhaseDown && n.Fenced && !n.Watchdog.Expired && m.State == "up" && m.Boot == n.Boot && (m.Name == b.Cluster.Self || m.LastHeard.Sub(lookup.Time(n.Since)) > lateHeartbeat) {
+			b.Warn(FencedStillRuns, "node %s was fenced and still runs: it can join again only after a reboot", m.Name).On(m.Name)
 		}
 	}
 }
 
 // notBackFromFencing finds the fenced nodes that could not be switched on, or given access again.
-func (b *builder) notBackFromFencing() {
-	for _, name := range mapkeys.Sorted(b.state.Waking) {
-		if w := b.state.Waking[name]; w.LastError != "" && b.state.Shutdown != nil {
-			b.warn(StillOff, "%s was fenced, and will be switched on when the cluster starts again or the cluster shutdown is cancelled", name).on(name)
+func notBackFromFencing(b *report.Builder) {
+	for _, name := range mapkeys.Sorted(b.State.Waking) {
+		if w := b.State.Waking[name]; w.LastError != "" && b.State.Shutdown != nil {
+			b.Warn(StillOff, "%s was fenced, and will be switched on when the cluster starts again or the cluster shutdown is cancelled", name).On(name)
 		} else if w.LastError != "" {
-			b.warn(StillOff, "%s was fenced and is still off: %s could not switch it on (%s); if this persists, switch it on manually", name, w.Executor, w.LastError).on(name)
+			b.Warn(StillOff, "%s was fenced and is still off: %s could not switch it on (%s); if this persists, switch it on manually", name, w.Executor, w.LastError).On(name)
 		}
 	}
-	for _, name := range mapkeys.Sorted(b.state.Nodes) {
-		if n := b.state.Nodes[name]; n.Phase == state.PhaseMember && n.Unfencing.LastError != "" {
-			b.warn(UnfencingFailed, "%s has not been unfenced, so resources that require unfencing cannot start there: %s", name, n.Unfencing.LastError).on(name)
+	for _, name := range mapkeys.Sorted(b.State.Nodes) {
+		if n := b.State.Nodes[name]; n.Phase == state.PhaseMember && n.Unfencing.LastError != "" {
+			b.Warn(UnfencingFailed, "%s has not been unfenced, so resources that require unfencing cannot start there: %s", name, n.Unfencing.LastError).On(name)
 		}
 	}
 }
 
 // unfenceable finds the members that no device could fence. What such a node runs would start nowhere after its loss.
-func (b *builder) unfenceable() {
-	if b.state.Config.Version == 0 || b.decision.Input.Config == nil {
+func unfenceable(b *report.Builder) {
+	if b.State.Config.Version == 0 || b.Decision.Input.Config == nil {
 		return // NotConfigured or NoDecision tells of that
 	}
-	members := slices.DeleteFunc(mapkeys.Sorted(b.state.Nodes), func(name string) bool { return b.state.Nodes[name].Phase == state.PhaseDown })
-	for _, e := range b.decision.Exposed(members) {
-		b.warn(Unfenceable, "%s", e.Text).on(only(e.Nodes))
+	members := slices.DeleteFunc(mapkeys.Sorted(b.State.Nodes), func(name string) bool { return b.State.Nodes[name].Phase == state.PhaseDown })
+	for _, e := range b.Decision.Exposed(members) {
+		b.Warn(Unfenceable, "%s", e.Text).On(only(e.Nodes))
 	}
-	for _, e := range b.decision.NotYetProtected(members) {
-		b.warn(DeviceStarting, "no fence device for %s has answered yet: %s is being started", strings.Join(e.Nodes, ", "), strings.Join(e.Devices, ", ")).on(only(e.Nodes))
+	for _, e := range b.Decision.NotYetProtected(members) {
+		b.Warn(DeviceStarting, "no fence device for %s has answered yet: %s is being started", strings.Join(e.Nodes, ", "), strings.Join(e.Devices, ", ")).On(only(e.Nodes))
 	}
 }
 
@@ -106,18 +107,18 @@ func only(names []string) string {
 
 // unarmedWatchdogs finds the nodes that only their watchdog could fence, and whose watchdog is not armed.
 // Such a fence device starts and answers all the same: it does nothing but wait.
-func (b *builder) unarmedWatchdogs() {
-	devices := fencejob.Devices(b.state.Config.Policy)
-	if !b.out.Options.Fencing || !slices.ContainsFunc(devices, isWatchdog) {
+func unarmedWatchdogs(b *report.Builder) {
+	devices := fencejob.Devices(b.State.Config.Policy)
+	if !b.Out.Options.Fencing || !slices.ContainsFunc(devices, isWatchdog) {
 		return
 	}
-	for i := range b.out.Nodes {
-		n := &b.out.Nodes[i]
-		if n.Unprotected != "" || !RestsOnUnarmed(b.state, devices, n.Name) {
+	for i := range b.Out.Nodes {
+		n := &b.Out.Nodes[i]
+		if n.Unprotected != "" || !RestsOnUnarmed(b.State, devices, n.Name) {
 			continue
 		}
 		n.Unprotected = UnarmedText(n.Name)
-		b.warn(WatchdogNotArmed, "%s", n.Unprotected).on(n.Name)
+		b.Warn(WatchdogNotArmed, "%s", n.Unprotected).On(n.Name)
 	}
 }
 
@@ -182,38 +183,38 @@ const proofLife = 30 * 24 * time.Hour
 
 // fenceTrials finds the nodes whose fencing has failed its last trial, or was not tried for too long.
 // A node whose last trial failed is unprotected until one succeeds.
-func (b *builder) fenceTrials() {
+func fenceTrials(b *report.Builder) {
 	late := map[string][]string{}
-	for i := range b.out.Nodes {
-		n := &b.out.Nodes[i]
-		st := b.state.Nodes[n.Name]
-		if st == nil || len(b.state.Nodes) < 2 || n.Remote || !b.fences() || n.Unprotected != "" {
+	for i := range b.Out.Nodes {
+		n := &b.Out.Nodes[i]
+		st := b.State.Nodes[n.Name]
+		if st == nil || len(b.State.Nodes) < 2 || n.Remote || !fences(b) || n.Unprotected != "" {
 			continue
 		}
-		if last := LastTrial(b.state, n.Name); last.Fault != "" && last.At > st.Proven.At && b.state.Fencing[n.Name] == nil {
+		if last := LastTrial(b.State, n.Name); last.Fault != "" && last.At > st.Proven.At && b.State.Fencing[n.Name] == nil {
 			next := "fix the cause, then run"
-			if b.state.Config.At > last.At {
+			if b.State.Config.At > last.At {
 				next = "the configuration has changed since then, so try again"
 			}
 			n.Unprotected = fmt.Sprintf("fencing of %s failed its last %s", n.Name, last.Kind)
-			b.warn(TrialFailed, "fencing of %s failed its last %s at %s (%s): if it is lost, its resources may not start elsewhere; %s: crm fence test %s",
-				n.Name, last.Kind, lookup.Time(last.At).Format(lookup.TimeFormat), last.Fault, next, n.Name).on(n.Name).fix("crm fence test " + n.Name)
+			b.Warn(TrialFailed, "fencing of %s failed its last %s at %s (%s): if it is lost, its resources may not start elsewhere; %s: crm fence test %s",
+				n.Name, last.Kind, lookup.Time(last.At).Format(lookup.TimeFormat), last.Fault, next, n.Name).On(n.Name).WithFix("crm fence test " + n.Name)
 			continue
 		}
 		if st.Proven.At == 0 {
-			if what := b.untested(n.Name); what != "" {
+			if what := untested(b, n.Name); what != "" {
 				late[what] = append(late[what], n.Name)
 			}
 			continue
 		}
 		n.Proven = &apitypes.FenceProof{At: lookup.Time(st.Proven.At), By: st.Proven.By, Fenced: st.Proven.Fenced}
-		if b.now.Sub(n.Proven.At) > proofLife {
+		if b.Now.Sub(n.Proven.At) > proofLife {
 			late["was not tested for 30 days"] = append(late["was not tested for 30 days"], n.Name)
 		}
 	}
 	for _, what := range mapkeys.Sorted(late) {
 		test := "crm fence test " + late[what][0]
-		b.warn(Untested, "fencing of %s %s: %s (this queries the devices, and switches nothing off)", strings.Join(late[what], ", "), what, test).on(only(late[what])).fix(test)
+		b.Warn(Untested, "fencing of %s %s: %s (this queries the devices, and switches nothing off)", strings.Join(late[what], ", "), what, test).On(only(late[what])).WithFix(test)
 	}
 }
 
@@ -257,15 +258,15 @@ func firstFault(test state.FenceTest) string {
 }
 
 // untested words the warning for a node without a proof. It is "" while the node is being fenced.
-func (b *builder) untested(node string) string {
+func untested(b *report.Builder, node string) string {
 	switch {
-	case b.state.Fencing[node] != nil:
+	case b.State.Fencing[node] != nil:
 		return ""
-	case slices.ContainsFunc(b.state.FenceLog, func(f state.FenceRecord) bool { return f.Target == node && f.OK }):
+	case slices.ContainsFunc(b.State.FenceLog, func(f state.FenceRecord) bool { return f.Target == node && f.OK }):
 		return "was not tested since its devices were changed"
 	}
 	return "was never tested"
 }
 
 // fences reports whether the cluster fences a lost node.
-func (b *builder) fences() bool { return b.out.Options.Fencing && !b.out.Options.FencingUnneeded }
+func fences(b *report.Builder) bool { return b.Out.Options.Fencing && !b.Out.Options.FencingUnneeded }

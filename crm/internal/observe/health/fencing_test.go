@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
+	"github.com/holdfast-ha/holdfast/crm/internal/observe/health/report"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/fencing"
 	"github.com/holdfast-ha/holdfast/policy"
@@ -30,14 +31,14 @@ func TestTheLastTrialOfFencingCounts(t *testing.T) {
 		"a failed test after a fencing": {[]state.FenceRecord{ended(1, fencing.Power)}, test(2, false), "failed its last test"},
 		"a fencing by earlier devices":  {[]state.FenceRecord{ended(2, fencing.Power)}, test(1, false), "since its devices were changed"},
 	} {
-		b := builder{
-			state: &state.State{Nodes: map[string]*state.Node{"n1": {}, "n2": {}}, FenceLog: c.log, FenceTests: c.tests},
-			out:   &apitypes.Status{Nodes: []apitypes.Node{{NodeView: policy.NodeView{Name: "n1"}}}, Options: apitypes.Switches{Fencing: true}},
+		b := &report.Builder{
+			State: &state.State{Nodes: map[string]*state.Node{"n1": {}, "n2": {}}, FenceLog: c.log, FenceTests: c.tests},
+			Out:   &apitypes.Status{Nodes: []apitypes.Node{{NodeView: policy.NodeView{Name: "n1"}}}, Options: apitypes.Switches{Fencing: true}},
 		}
-		if b.fenceTrials(); len(b.found) != 1 || !strings.Contains(b.found[0].Text, c.want) {
-			t.Errorf("%s: %q, want %q", what, b.found, c.want)
+		if fenceTrials(b); len(b.Found) != 1 || !strings.Contains(b.Found[0].Text, c.want) {
+			t.Errorf("%s: %q, want %q", what, b.Found, c.want)
 		}
-		if why := b.out.Nodes[0].Unprotected; (why != "") != strings.HasPrefix(c.want, "failed") {
+		if why := b.Out.Nodes[0].Unprotected; (why != "") != strings.HasPrefix(c.want, "failed") {
 			t.Errorf("%s: unprotected is %q", what, why)
 		}
 	}
@@ -58,13 +59,13 @@ func TestAWatchdogThatDoesNotRunProtectsNobody(t *testing.T) {
 	} {
 		n := &state.Node{Phase: state.PhaseMember}
 		n.Watchdog.TimeoutMS = x.armedMS
-		b := builder{
-			state: &state.State{Nodes: map[string]*state.Node{"n1": n, "n2": {}, "n3": {}}},
-			out:   &apitypes.Status{Nodes: []apitypes.Node{{NodeView: policy.NodeView{Name: "n1"}}}, Options: apitypes.Switches{Fencing: true}},
+		b := &report.Builder{
+			State: &state.State{Nodes: map[string]*state.Node{"n1": n, "n2": {}, "n3": {}}},
+			Out:   &apitypes.Status{Nodes: []apitypes.Node{{NodeView: policy.NodeView{Name: "n1"}}}, Options: apitypes.Switches{Fencing: true}},
 		}
-		b.state.Config.Policy = &policy.Config{Resources: x.devices}
-		if b.unarmedWatchdogs(); (b.out.Nodes[0].Unprotected != "") != x.exposed {
-			t.Errorf("%s: unprotected is %q", what, b.out.Nodes[0].Unprotected)
+		b.State.Config.Policy = &policy.Config{Resources: x.devices}
+		if unarmedWatchdogs(b); (b.Out.Nodes[0].Unprotected != "") != x.exposed {
+			t.Errorf("%s: unprotected is %q", what, b.Out.Nodes[0].Unprotected)
 		}
 	}
 }

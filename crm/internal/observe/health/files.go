@@ -3,6 +3,7 @@ package health
 import (
 	"github.com/holdfast-ha/holdfast/crm/internal/fault"
 	"github.com/holdfast-ha/holdfast/crm/internal/finding"
+	"github.com/holdfast-ha/holdfast/crm/internal/observe/health/report"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 )
@@ -16,12 +17,12 @@ var deliveryTexts = map[finding.Code]string{
 }
 
 // deliveries finds the files and secrets that members do not have as they should.
-func (b *builder) deliveries() {
-	for _, name := range mapkeys.Sorted(b.state.Nodes) {
-		if n := b.state.Nodes[name]; n.Phase == state.PhaseMember {
+func deliveries(b *report.Builder) {
+	for _, name := range mapkeys.Sorted(b.State.Nodes) {
+		if n := b.State.Nodes[name]; n.Phase == state.PhaseMember {
 			for _, f := range n.Receipt.Faults {
 				if text, known := deliveryTexts[f.Code]; known {
-					b.warn(f.Code, text, name, f.Object, f.Text).on(name)
+					b.Warn(f.Code, text, name, f.Object, f.Text).On(name)
 				}
 			}
 		}

@@ -2,6 +2,7 @@ package health
 
 import (
 	"github.com/holdfast-ha/holdfast/crm/internal/finding"
+	"github.com/holdfast-ha/holdfast/crm/internal/observe/health/report"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/internal/lists"
 	"github.com/holdfast-ha/holdfast/policy"
@@ -32,13 +33,13 @@ func incidents(found finding.List) (lines []string) {
 }
 
 // waitingMembers are, by the first member of a group that cannot start, the later ones that cannot either.
-func (b *builder) waitingMembers() map[string][]string {
+func waitingMembers(b *report.Builder) map[string][]string {
 	blocked := map[string]bool{}
-	for _, x := range b.out.Blocked {
+	for _, x := range b.Out.Blocked {
 		blocked[x.Resource] = blocked[x.Resource] || x.Task == policy.TaskStart
 	}
 	out := map[string][]string{}
-	for _, group := range b.config.Resources {
+	for _, group := range b.Config.Resources {
 		members := lists.Map(lists.Filter(group.Children, func(r policy.Resource) bool { return blocked[r.ID] }), func(r policy.Resource) string { return r.ID })
 		if len(members) > 1 {
 			out[members[0]] = members[1:]

@@ -7,6 +7,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/crm/internal/finding"
 	"github.com/holdfast-ha/holdfast/crm/internal/lookup"
+	"github.com/holdfast-ha/holdfast/crm/internal/observe/health/report"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 	"github.com/holdfast-ha/holdfast/policy"
@@ -17,51 +18,51 @@ import (
 
 // stoppedByHand finds what a command keeps from serving against the configuration. As with a standby, that is meant
 // for a while, and easily forgotten.
-func (b *builder) stoppedByHand() {
-	if b.out.Options.StopAll {
-		b.warn(StoppedByHand, "all resources are stopped (stop-all-resources=true)").fix("crm configure property stop-all-resources=false")
+func stoppedByHand(b *report.Builder) {
+	if b.Out.Options.StopAll {
+		b.Warn(StoppedByHand, "all resources are stopped (stop-all-resources=true)").WithFix("crm configure property stop-all-resources=false")
 	}
-	for _, m := range b.out.Manual {
-		role := b.state.Settings.Resources[m.Object].TargetRole
+	for _, m := range b.Out.Manual {
+		role := b.State.Settings.Resources[m.Object].TargetRole
 		if m.ID != "target-role-"+m.Object || role != string(policy.RoleStopped) && role != string(policy.RoleUnpromoted) {
 			continue
 		}
-		if r := state.FindResource(b.state.Config.Policy, m.Object); r != nil && !strings.EqualFold(lookup.Meta(r, "target-role"), role) {
-			b.warn(StoppedByHand, "%s", m.Text).about(m.Object, "").since(m.At).fix(m.Undo)
+		if r := state.FindResource(b.State.Config.Policy, m.Object); r != nil && !strings.EqualFold(lookup.Meta(r, "target-role"), role) {
+			b.Warn(StoppedByHand, "%s", m.Text).About(m.Object, "").WithSince(m.At).WithFix(m.Undo)
 		}
 	}
 }
 
 // longInterruptions finds the resource that has waited longest for its start or promotion while no instance serves.
 // A graver finding, or a slow operation, tells of that already.
-func (b *builder) longInterruptions() {
-	if !b.cluster.Quorum || len(b.found.At(finding.Critical)) > 0 || b.found.Has(OperationSlow) {
+func longInterruptions(b *report.Builder) {
+	if !b.Cluster.Quorum || len(b.Found.At(finding.Critical)) > 0 || b.Found.Has(OperationSlow) {
 		return
 	}
-	awaited, since := b.awaitedRoles(), map[string]time.Time{}
-	for _, op := range slices.Backward(b.out.Pending) { // the oldest one last
+	awaited, since := awaitedRoles(b), map[string]time.Time{}
+	for _, op := range slices.Backward(b.Out.Pending) { // the oldest one last
 		if state.Changes(op.Task) {
 			since[state.BaseName(op.Resource)] = op.Since
 		}
 	}
-	longest, began := "", b.now.Add(-slowOutage)
+	longest, began := "", b.Now.Add(-slowOutage)
 	for _, name := range mapkeys.Sorted(awaited) {
-		if b.serves(name, awaited[name]) {
+		if serves(b, name, awaited[name]) {
 			continue
 		}
-		for _, at := range []time.Time{since[name], lastEnded(b.state, name)} {
+		for _, at := range []time.Time{since[name], lastEnded(b.State, name)} {
 			if !at.IsZero() && at.Before(began) {
 				longest, began = name, at
 			}
 		}
 	}
 	if longest != "" {
-		b.warn(Interrupted, "%s has been unavailable since %s, and is being recovered", longest, began.Format(lookup.TimeFormat)).about(longest, "").since(began)
+		b.Warn(Interrupted, "%s has been unavailable since %s, and is being recovered", longest, began.Format(lookup.TimeFormat)).About(longest, "").WithSince(began)
 	}
 }
 
 // awaitedRoles returns the role of each primitive whose start or promotion is decided or in progress.
-func (b *builder) awaitedRoles() map[string]policy.Role {
+func awaitedRoles(b *report.Builder) map[string]policy.Role {
 	awaited := map[string]policy.Role{}
 	await := func(task, resource string) {
 		if name := state.BaseName(resource); task == policy.TaskPromote {
@@ -70,18 +71,18 @@ func (b *builder) awaitedRoles() map[string]policy.Role {
 			awaited[name] = policy.RoleStarted
 		}
 	}
-	for _, a := range b.out.Next {
+	for _, a := range b.Out.Next {
 		await(a.Task, a.Resource)
 	}
-	for _, op := range b.out.Pending {
+	for _, op := range b.Out.Pending {
 		await(op.Task, op.Resource)
 	}
 	return awaited
 }
 
 // serves reports whether an instance of a primitive runs, promoted if that is the role, and is not being changed.
-func (b *builder) serves(name string, role policy.Role) bool {
-	return slices.ContainsFunc(b.placed[name], func(p policy.Placement) bool {
+func serves(b *report.Builder, name string, role policy.Role) bool {
+	return slices.ContainsFunc(b.Placed[name], func(p policy.Placement) bool {
 		return lookup.Running(p) && (p.Pending == "" || !state.Changes(p.Pending)) && (role != policy.RolePromoted || p.Role == role)
 	})
 }

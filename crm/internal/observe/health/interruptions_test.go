@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
+	"github.com/holdfast-ha/holdfast/crm/internal/observe/health/report"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/policy"
 )
@@ -33,11 +34,11 @@ func TestASlowMoveIsAWarning(t *testing.T) {
 			n.History["web"] = &state.ResourceHistory{Records: map[string]policy.OpRecord{"web_last_0": {Operation: policy.TaskStop, LastChange: began.Unix()}}}
 		}
 		for after, want := range map[time.Duration]bool{4 * time.Second: false, 6 * time.Second: x.want} {
-			b := &builder{
-				cluster: apitypes.Cluster{Quorum: true}, state: &state.State{Nodes: map[string]*state.Node{"n1": n}}, now: began.Add(after),
-				out: &x.out, placed: map[string][]policy.Placement{"web": {x.placed}},
+			b := &report.Builder{
+				Cluster: apitypes.Cluster{Quorum: true}, State: &state.State{Nodes: map[string]*state.Node{"n1": n}}, Now: began.Add(after),
+				Out: &x.out, Placed: map[string][]policy.Placement{"web": {x.placed}},
 			}
-			if found := b.run((*builder).longInterruptions); found.Has(Interrupted) != want {
+			if found := b.Run(longInterruptions); found.Has(Interrupted) != want {
 				t.Errorf("%s, after %v: %q", story, after, found.Texts())
 			}
 		}

@@ -9,6 +9,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/jobs/jobstate"
 	"github.com/holdfast-ha/holdfast/crm/internal/jobs/scheduler"
 	"github.com/holdfast-ha/holdfast/crm/internal/lookup"
+	"github.com/holdfast-ha/holdfast/crm/internal/observe/health/report"
 	"github.com/holdfast-ha/holdfast/internal/plain"
 )
 
@@ -39,50 +40,50 @@ var jobCodes = []finding.Explanation{
 const overrun = 3
 
 // jobs names up to three jobs for each kind of trouble, and counts the others.
-func (b *builder) jobs() {
-	from := len(b.found)
-	for _, told := range b.out.Jobs {
-		b.job(b.state.Jobs.Jobs[told.Name], told)
+func jobs(b *report.Builder) {
+	from := len(b.Found)
+	for _, told := range b.Out.Jobs {
+		job(b, b.State.Jobs.Jobs[told.Name], told)
 	}
-	all, first := slices.Clone(b.found[from:]), map[finding.Code]int{}
-	b.found = b.found[:from]
+	all, first := slices.Clone(b.Found[from:]), map[finding.Code]int{}
+	b.Found = b.Found[:from]
 	for _, f := range all {
 		if first[f.Code]++; first[f.Code] <= 3 {
-			b.found = append(b.found, f)
+			b.Found = append(b.Found, f)
 		} else if first[f.Code] == 4 {
-			b.add(f.Code, f.Level, "the same applies to %s: see 'crm job list'", plain.Count(len(all.Of(f.Code))-3, "more job"))
+			b.Add(f.Code, f.Level, "the same applies to %s: see 'crm job list'", plain.Count(len(all.Of(f.Code))-3, "more job"))
 		}
 	}
-	if n := b.state.Jobs.Waiting(); 10*n >= 9*jobstate.MaxWaiting {
-		b.warn(QueueFills, "%d runs are queued, and the limit is %d: see 'crm job list'", n, jobstate.MaxWaiting)
+	if n := b.State.Jobs.Waiting(); 10*n >= 9*jobstate.MaxWaiting {
+		b.Warn(QueueFills, "%d runs are queued, and the limit is %d: see 'crm job list'", n, jobstate.MaxWaiting)
 	}
-	if skewed := b.state.Jobs.Skewed; len(skewed) > 0 && len(b.out.Jobs) > 0 {
-		b.warn(ClockSkewed, "the clock of %s differs by over %v from the cluster time used to schedule jobs: synchronize it", plain.Few(skewed, 4), scheduler.MaxSkew)
+	if skewed := b.State.Jobs.Skewed; len(skewed) > 0 && len(b.Out.Jobs) > 0 {
+		b.Warn(ClockSkewed, "the clock of %s differs by over %v from the cluster time used to schedule jobs: synchronize it", plain.Few(skewed, 4), scheduler.MaxSkew)
 	}
 }
 
-func (b *builder) job(j *jobstate.Job, told apitypes.Job) {
+func job(b *report.Builder, j *jobstate.Job, told apitypes.Job) {
 	explain := "crm explain job:" + j.Name
 	if len(told.Lost) > 0 {
-		b.warn(JobOnLost, "job %s may still be running on %s, and is blocked until that node is back or confirmed off", j.Name, told.Lost[0]).on(told.Lost[0])
+		b.Warn(JobOnLost, "job %s may still be running on %s, and is blocked until that node is back or confirmed off", j.Name, told.Lost[0]).On(told.Lost[0])
 	}
 	if p := told.Paused; p != nil {
-		b.add(JobPaused, finding.Note, "%s", strings.TrimSuffix("job "+j.Name+" is paused by "+p.By+": "+plain.Line(p.Reason, 80), ": ")).fix("crm job resume " + j.Name)
+		b.Add(JobPaused, finding.Note, "%s", strings.TrimSuffix("job "+j.Name+" is paused by "+p.By+": "+plain.Line(p.Reason, 80), ": ")).WithFix("crm job resume " + j.Name)
 		return
 	}
 	if last := told.Last; last != nil && (j.Schedule != "" || len(j.After) > 0) && (last.State == string(jobstate.Failed) || last.State == string(jobstate.Missed)) {
-		b.warn(JobFailed, "job %s: run %d %s: %s", j.Name, last.ID, last.State, plain.Line(last.Why, 100)).since(last.Ended)
+		b.Warn(JobFailed, "job %s: run %d %s: %s", j.Name, last.ID, last.State, plain.Line(last.Why, 100)).WithSince(last.Ended)
 	}
 	for _, r := range slices.Concat(j.Active, j.Waiting[:min(len(j.Waiting), 1)]) {
 		if r.Late != "" {
-			b.warn(JobLate, "job %s: run %d is late: %s", j.Name, r.ID, plain.Line(r.Late, 100)).since(lookup.Time(r.Due)).fix(explain)
+			b.Warn(JobLate, "job %s: run %d is late: %s", j.Name, r.ID, plain.Line(r.Late, 100)).WithSince(lookup.Time(r.Due)).WithFix(explain)
 			break
 		}
 	}
 	if n := len(j.Records); n > 0 && len(j.Active) > 0 && j.Records[n-1].Result == jobstate.Skipped && j.Records[n-1].Count >= overrun && j.Records[n-1].ID > j.Active[0].ID {
-		b.warn(JobOverruns, "job %s: run %d is still active, so %d scheduled runs were skipped", j.Name, j.Active[0].ID, j.Records[n-1].Count)
+		b.Warn(JobOverruns, "job %s: run %d is still active, so %d scheduled runs were skipped", j.Name, j.Active[0].ID, j.Records[n-1].Count)
 	}
-	if j.Ahead(b.now.UnixMilli()) && !slices.Contains(b.state.Jobs.Skewed, b.out.Node) {
-		b.warn(JobAhead, "job %s was last triggered at %s, which is in the future, and will not run until then: 'crm job resume %[1]s' resets the schedule", j.Name, j.LastFired().UTC().Format("2006-01-02 15:04 MST"))
+	if j.Ahead(b.Now.UnixMilli()) && !slices.Contains(b.State.Jobs.Skewed, b.Out.Node) {
+		b.Warn(JobAhead, "job %s was last triggered at %s, which is in the future, and will not run until then: 'crm job resume %[1]s' resets the schedule", j.Name, j.LastFired().UTC().Format("2006-01-02 15:04 MST"))
 	}
 }

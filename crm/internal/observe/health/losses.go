@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/holdfast-ha/holdfast/crm/internal/finding"
+	"github.com/holdfast-ha/holdfast/crm/internal/observe/health/report"
 )
 
 // NoFailover is the code of a resource that would not survive the loss of a node.
@@ -14,13 +15,13 @@ var lossCodes = []finding.Explanation{
 }
 
 // losses leaves out the resources whose failure or lack of a replica is already reported.
-func (b *builder) losses() {
-	for _, l := range b.outlook.Losses {
+func losses(b *report.Builder) {
+	for _, l := range b.Outlook.Losses {
 		told := func(f finding.Finding) bool {
 			return f.Resource == l.Resource && (f.Code == NoTakeover || f.Code == MirrorDegraded || f.Level == finding.Critical)
 		}
-		if b.cluster.Quorum && len(b.placed[l.Resource]) > 0 && !slices.ContainsFunc(b.found, told) {
-			b.warn(NoFailover, "%s", joinCause(l.Resource+" would not recover from the loss of "+l.Node, l.Why)).about(l.Resource, l.Node).fix("crm plan --if node-fail=" + l.Node)
+		if b.Cluster.Quorum && len(b.Placed[l.Resource]) > 0 && !slices.ContainsFunc(b.Found, told) {
+			b.Warn(NoFailover, "%s", joinCause(l.Resource+" would not recover from the loss of "+l.Node, l.Why)).About(l.Resource, l.Node).WithFix("crm plan --if node-fail=" + l.Node)
 		}
 	}
 }

@@ -7,41 +7,42 @@ import (
 
 	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
 	"github.com/holdfast-ha/holdfast/crm/internal/lookup"
+	"github.com/holdfast-ha/holdfast/crm/internal/observe/health/report"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
-func (b *builder) maintenance() {
-	b.resourcesInMaintenance(b.config.Resources)
-	if b.out.Options.Maintenance {
-		b.warn(ClusterMaintenance, "the cluster is in maintenance").since(lookup.Time(b.state.Settings.Cluster.At)).fix("crm maintenance off")
+func maintenance(b *report.Builder) {
+	resourcesInMaintenance(b, b.Config.Resources)
+	if b.Out.Options.Maintenance {
+		b.Warn(ClusterMaintenance, "the cluster is in maintenance").WithSince(lookup.Time(b.State.Settings.Cluster.At)).WithFix("crm maintenance off")
 	}
 }
 
 // resourcesInMaintenance finds the resources that ran when their own maintenance began. No monitor would notice their end.
-func (b *builder) resourcesInMaintenance(list []policy.Resource) {
+func resourcesInMaintenance(b *report.Builder, list []policy.Resource) {
 	for i := range list {
 		switch r := &list[i]; {
 		case !policy.IsTrue(lookup.Meta(r, "maintenance")):
-			b.resourcesInMaintenance(r.Children)
-		case b.anyActive(r):
-			b.warn(ResourceMaintenance, "%s is in maintenance, and not monitored", r.ID).about(r.ID, "").fix("crm resource maintenance " + r.ID + " off")
+			resourcesInMaintenance(b, r.Children)
+		case anyActive(b, r):
+			b.Warn(ResourceMaintenance, "%s is in maintenance, and not monitored", r.ID).About(r.ID, "").WithFix("crm resource maintenance " + r.ID + " off")
 		}
 	}
 }
 
-func (b *builder) anyActive(r *policy.Resource) bool {
-	return slices.ContainsFunc(b.placed[r.ID], lookup.Active) || slices.ContainsFunc(r.Children, func(member policy.Resource) bool { return b.anyActive(&member) })
+func anyActive(b *report.Builder, r *policy.Resource) bool {
+	return slices.ContainsFunc(b.Placed[r.ID], lookup.Active) || slices.ContainsFunc(r.Children, func(member policy.Resource) bool { return anyActive(b, &member) })
 }
 
 // unmanagedAndStopped finds what should run, and stays stopped because the cluster may not touch it, as after the loss
 // of its node. There is neither a failure nor a blocked start then.
-func (b *builder) unmanagedAndStopped() {
-	for _, r := range b.out.Resources {
+func unmanagedAndStopped(b *report.Builder) {
+	for _, r := range b.Out.Resources {
 		tell := func(role policy.Role, word string) {
 			if names := unmanagedAs(r, role); len(names) > 0 {
-				b.warn(UnmanagedStopped, "%s: %s; the cluster does not act on resources that are unmanaged or in maintenance", strings.Join(names, ", "), word).about(r.ID, "")
+				b.Warn(UnmanagedStopped, "%s: %s; the cluster does not act on resources that are unmanaged or in maintenance", strings.Join(names, ", "), word).About(r.ID, "")
 			}
 		}
 		tell(policy.RoleStopped, "stopped")
@@ -62,19 +63,19 @@ func unmanagedAs(r apitypes.Resource, role policy.Role) []string {
 }
 
 // followersApart finds what must run with a promoted instance, and is unmanaged on another node.
-func (b *builder) followersApart() {
-	if !slices.ContainsFunc(b.decision.Plan.Current, func(p policy.Placement) bool { return p.Unmanaged }) {
+func followersApart(b *report.Builder) {
+	if !slices.ContainsFunc(b.Decision.Plan.Current, func(p policy.Placement) bool { return p.Unmanaged }) {
 		return
 	}
-	for _, name := range mapkeys.Sorted(b.placed) {
-		promoted := lookup.PromotedNodes(b.placed[name])
+	for _, name := range mapkeys.Sorted(b.Placed) {
+		promoted := lookup.PromotedNodes(b.Placed[name])
 		if len(promoted) != 1 {
 			continue
 		}
-		for _, follower := range mapkeys.Sorted(lookup.FollowersOfRole(b.state.Config.Policy, name)) {
-			if at := b.placed[follower]; len(at) == 1 && at[0].Unmanaged && lookup.Active(at[0]) && at[0].Node != promoted[0] {
-				b.critical(FollowerApart, "%s is promoted on %s, and %s stays on %s while it is unmanaged or in maintenance", name, promoted[0], follower, at[0].Node).
-					about(follower, at[0].Node)
+		for _, follower := range mapkeys.Sorted(lookup.FollowersOfRole(b.State.Config.Policy, name)) {
+			if at := b.Placed[follower]; len(at) == 1 && at[0].Unmanaged && lookup.Active(at[0]) && at[0].Node != promoted[0] {
+				b.Critical(FollowerApart, "%s is promoted on %s, and %s stays on %s while it is unmanaged or in maintenance", name, promoted[0], follower, at[0].Node).
+					About(follower, at[0].Node)
 			}
 		}
 	}
@@ -84,34 +85,34 @@ func (b *builder) followersApart() {
 // The engine sees an empty node, but nothing has stopped them.
 //
 // Invariant: they are not reported as stopped. The operator's next step would be to use their disk elsewhere.
-func (b *builder) placeLeftRunning() {
-	for _, node := range mapkeys.Sorted(b.state.Nodes) {
-		kept := b.state.Nodes[node].Kept
+func placeLeftRunning(b *report.Builder) {
+	for _, node := range mapkeys.Sorted(b.State.Nodes) {
+		kept := b.State.Nodes[node].Kept
 		if len(kept) == 0 {
 			continue
 		}
-		b.out.Placement = slices.Clone(b.out.Placement) // the decision is shared
+		b.Out.Placement = slices.Clone(b.Out.Placement) // the decision is shared
 		stopped := map[string][]*policy.Placement{}
-		for i, p := range b.out.Placement {
+		for i, p := range b.Out.Placement {
 			if name := state.BaseName(p.Resource); !lookup.Active(p) {
-				stopped[name] = append(stopped[name], &b.out.Placement[i])
+				stopped[name] = append(stopped[name], &b.Out.Placement[i])
 			}
 		}
 		for _, k := range kept {
 			name := state.BaseName(k.Resource)
 			if free := stopped[name]; len(free) > 0 {
-				free[0].Node, free[0].Role, free[0].Unmanaged = node, b.keptRole(k), true
+				free[0].Node, free[0].Role, free[0].Unmanaged = node, keptRole(b, k), true
 				stopped[name] = free[1:]
 			}
 		}
 	}
 }
 
-func (b *builder) keptRole(k state.Kept) policy.Role {
-	switch clone := lookup.CloneOf(b.config, state.BaseName(k.Resource)); {
+func keptRole(b *report.Builder, k state.Kept) policy.Role {
+	switch clone := lookup.CloneOf(b.Config, state.BaseName(k.Resource)); {
 	case k.Promoted:
 		return policy.RolePromoted
-	case clone != "" && lookup.Promotable(b.config, clone):
+	case clone != "" && lookup.Promotable(b.Config, clone):
 		return policy.RoleUnpromoted
 	}
 	return policy.RoleStarted
@@ -122,14 +123,14 @@ func LeftRunningText(node, resources string) string {
 	return fmt.Sprintf("%s left the cluster without stopping %s, which may still run there unmonitored: start the node's daemon, or run 'crm node fence %s'", node, resources, node)
 }
 
-func (b *builder) leftRunning() {
-	for _, node := range mapkeys.Sorted(b.state.Nodes) {
+func leftRunning(b *report.Builder) {
+	for _, node := range mapkeys.Sorted(b.State.Nodes) {
 		var names []string
-		for _, k := range b.state.Nodes[node].Kept {
+		for _, k := range b.State.Nodes[node].Kept {
 			names = append(names, state.BaseName(k.Resource))
 		}
 		if len(names) > 0 {
-			b.warn(LeftRunning, "%s", LeftRunningText(node, strings.Join(names, ", "))).on(node)
+			b.Warn(LeftRunning, "%s", LeftRunningText(node, strings.Join(names, ", "))).On(node)
 		}
 	}
 }

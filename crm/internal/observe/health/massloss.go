@@ -7,6 +7,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
 	"github.com/holdfast-ha/holdfast/crm/internal/decide"
+	"github.com/holdfast-ha/holdfast/crm/internal/observe/health/report"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/policy"
 )
@@ -16,12 +17,12 @@ func FenceQueue(st *state.State, c apitypes.Cluster, d *decide.Decision, now tim
 	if !c.Quorum {
 		return nil, ""
 	}
-	b := &builder{state: st, cluster: c, now: now}
+	b := &report.Builder{State: st, Cluster: c, Now: now}
 	queue = decide.FenceQueue(st, d.Plan, func(node string) bool {
 		return slices.ContainsFunc(c.Members, func(m apitypes.Member) bool { return m.Name == node && (m.State == "suspect" || m.State == "lost") })
 	})
 	queue = slices.DeleteFunc(queue, func(node string) bool { // ColdStart reports these
-		return !b.awaitedUntil(policy.NodeView{Name: node, Unclean: true}).IsZero()
+		return !awaitedUntil(b, policy.NodeView{Name: node, Unclean: true}).IsZero()
 	})
 	if len(queue) == 0 {
 		return nil, ""
@@ -31,8 +32,8 @@ func FenceQueue(st *state.State, c apitypes.Cluster, d *decide.Decision, now tim
 }
 
 // slowedFencing reports a mass loss.
-func (b *builder) slowedFencing() {
-	if queue, text := FenceQueue(b.state, b.cluster, b.decision, b.now); len(queue) > 0 {
-		b.critical(FencingSlowed, "%s", text)
+func slowedFencing(b *report.Builder) {
+	if queue, text := FenceQueue(b.State, b.Cluster, b.Decision, b.Now); len(queue) > 0 {
+		b.Critical(FencingSlowed, "%s", text)
 	}
 }

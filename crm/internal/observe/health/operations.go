@@ -7,6 +7,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
 	"github.com/holdfast-ha/holdfast/crm/internal/lookup"
+	"github.com/holdfast-ha/holdfast/crm/internal/observe/health/report"
 	"github.com/holdfast-ha/holdfast/crm/render"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/internal/mapkeys"
@@ -14,18 +15,18 @@ import (
 )
 
 // listOperations lists what is in flight, and what is decided and not held back.
-func (b *builder) listOperations() {
+func listOperations(b *report.Builder) {
 	flight := map[string]bool{}
-	for _, id := range mapkeys.Sorted(b.state.Pending) {
-		op := b.state.Pending[id]
+	for _, id := range mapkeys.Sorted(b.State.Pending) {
+		op := b.State.Pending[id]
 		flight[op.Key] = true
-		b.out.Pending = append(b.out.Pending, Operation(op))
+		b.Out.Pending = append(b.Out.Pending, Operation(op))
 	}
-	slices.SortStableFunc(b.out.Pending, func(x, y apitypes.Operation) int { return x.Since.Compare(y.Since) })
-	held := lookup.HeldIn(b.decision)
-	for _, a := range lookup.RealActions(b.decision.Plan) {
+	slices.SortStableFunc(b.Out.Pending, func(x, y apitypes.Operation) int { return x.Since.Compare(y.Since) })
+	held := lookup.HeldIn(b.Decision)
+	for _, a := range lookup.RealActions(b.Decision.Plan) {
 		if !flight[a.ID] && !held(a) {
-			b.out.Next = append(b.out.Next, a)
+			b.Out.Next = append(b.Out.Next, a)
 		}
 	}
 }
@@ -53,12 +54,12 @@ var mayBeSlow = map[string]string{
 
 // slowOperations warns of those that may time out, while a person can still prevent that: a failed stop
 // can cost the node, and a whole clone waits for a notification.
-func (b *builder) slowOperations() {
-	if !b.cluster.Quorum { // no result reaches the log, so what is pending there may be long over
+func slowOperations(b *report.Builder) {
+	if !b.Cluster.Quorum { // no result reaches the log, so what is pending there may be long over
 		return
 	}
-	for _, id := range mapkeys.Sorted(b.state.Pending) {
-		op := b.state.Pending[id]
+	for _, id := range mapkeys.Sorted(b.State.Pending) {
+		op := b.State.Pending[id]
 		began, limit := lookup.Time(op.At), time.Duration(op.Action.TimeoutMS)*time.Millisecond
 		what, slow := mayBeSlow[op.Action.Task], slowAtLast
 		if op.Action.Task == policy.TaskStop || op.Action.Task == policy.TaskNotify {
@@ -69,41 +70,41 @@ func (b *builder) slowOperations() {
 		} else if op.Action.Task == policy.TaskStop && op.Returns {
 			slow = slowOutage
 		}
-		if n := b.state.Nodes[op.Node]; what == "" || n == nil || n.Phase != state.PhaseMember || b.now.Sub(began) < slow {
+		if n := b.State.Nodes[op.Node]; what == "" || n == nil || n.Phase != state.PhaseMember || b.Now.Sub(began) < slow {
 			continue
 		}
 		risk := ""
-		if b.fences() && op.Action.Task == policy.TaskStop {
+		if fences(b) && op.Action.Task == policy.TaskStop {
 			risk = ", which can get " + op.Node + " fenced"
 		}
-		b.warn(OperationSlow, "the %s of %s on %s has been running since %s, and times out at %s%s: see 'journalctl -u holdfast' on that node",
+		b.Warn(OperationSlow, "the %s of %s on %s has been running since %s, and times out at %s%s: see 'journalctl -u holdfast' on that node",
 			what, state.BaseName(op.Action.Resource), op.Node, began.Format(lookup.TimeFormat), began.Add(limit).Format("15:04:05"), risk).
-			about(state.BaseName(op.Action.Resource), op.Node).since(began)
+			About(state.BaseName(op.Action.Resource), op.Node).WithSince(began)
 	}
 }
 
 // failedNotifications warns once for each instance that has missed a notification.
-func (b *builder) failedNotifications() {
-	for _, node := range mapkeys.Sorted(b.state.Nodes) {
-		n := b.state.Nodes[node]
+func failedNotifications(b *report.Builder) {
+	for _, node := range mapkeys.Sorted(b.State.Nodes) {
+		n := b.State.Nodes[node]
 		for _, name := range mapkeys.Sorted(n.History) {
 			if kind, rec := n.History[name].FailedNotification(); kind != "" && n.Phase == state.PhaseMember {
-				b.warn(NotifyFailed, "the %s notification of %s failed on %s: %s", kind, name, node, cmp.Or(rec.ExitReason, lookup.NotificationResult(rec))).
-					about(state.BaseName(name), node)
+				b.Warn(NotifyFailed, "the %s notification of %s failed on %s: %s", kind, name, node, cmp.Or(rec.ExitReason, lookup.NotificationResult(rec))).
+					About(state.BaseName(name), node)
 			}
 		}
 	}
 }
 
 // waitingPromotions finds the clones that have no promoted instance because a start takes long: a promotion waits for all starts.
-func (b *builder) waitingPromotions() {
+func waitingPromotions(b *report.Builder) {
 	told := map[string]bool{}
-	for _, id := range mapkeys.Sorted(b.state.Pending) {
-		op := b.state.Pending[id]
+	for _, id := range mapkeys.Sorted(b.State.Pending) {
+		op := b.State.Pending[id]
 		name := state.BaseName(op.Action.Resource)
-		if op.Action.Task == policy.TaskStart && name != op.Action.Resource && b.now.Sub(lookup.Time(op.At)) >= slowStop && !told[name] && b.awaitsPromotion(name) {
+		if op.Action.Task == policy.TaskStart && name != op.Action.Resource && b.Now.Sub(lookup.Time(op.At)) >= slowStop && !told[name] && awaitsPromotion(b, name) {
 			told[name] = true
-			b.critical(PromotionWaits, "%s has no promoted instance until its start on %s has finished", name, op.Node).about(name, op.Node)
+			b.Critical(PromotionWaits, "%s has no promoted instance until its start on %s has finished", name, op.Node).About(name, op.Node)
 		}
 	}
 }

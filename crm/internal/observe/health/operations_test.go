@@ -8,6 +8,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/control"
 	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
 	"github.com/holdfast-ha/holdfast/crm/internal/finding"
+	"github.com/holdfast-ha/holdfast/crm/internal/observe/health/report"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/policy"
 )
@@ -19,9 +20,9 @@ func TestASlowStopOrStartIsAWarning(t *testing.T) {
 		"1.1": {Node: "n1", At: began.UnixMilli(), Action: policy.Action{Task: policy.TaskStart, Resource: "db", TimeoutMS: 100_000}},
 	}}
 	for after, want := range map[time.Duration]int{20 * time.Second: 0, 25 * time.Second: 1, 30 * time.Second: 2} {
-		b := &builder{cluster: apitypes.Cluster{Quorum: true}, state: st, now: began.Add(after), out: &apitypes.Status{Options: apitypes.Switches{Fencing: true}}}
-		if b.slowOperations(); len(b.found.Texts()) != want || want > 0 && !strings.Contains(b.found[0].Text, "times out at 03:01:40, which can get n1 fenced") {
-			t.Errorf("after %v: %q", after, b.found.Texts())
+		b := &report.Builder{Cluster: apitypes.Cluster{Quorum: true}, State: st, Now: began.Add(after), Out: &apitypes.Status{Options: apitypes.Switches{Fencing: true}}}
+		if slowOperations(b); len(b.Found.Texts()) != want || want > 0 && !strings.Contains(b.Found[0].Text, "times out at 03:01:40, which can get n1 fenced") {
+			t.Errorf("after %v: %q", after, b.Found.Texts())
 		}
 	}
 }
@@ -33,23 +34,23 @@ func TestAHangingProbeOrRestartIsSoonAWarning(t *testing.T) {
 		"1.1": {Node: "n1", At: began.UnixMilli(), Action: policy.Action{Task: policy.TaskMonitor, Resource: "db", TimeoutMS: 100_000}},
 	}}
 	for after, want := range map[time.Duration]int{4 * time.Second: 0, 5 * time.Second: 2} {
-		b := &builder{cluster: apitypes.Cluster{Quorum: true}, state: st, now: began.Add(after), out: &apitypes.Status{}}
-		if b.slowOperations(); len(b.found.Texts()) != want {
-			t.Errorf("after %v: %q", after, b.found.Texts())
+		b := &report.Builder{Cluster: apitypes.Cluster{Quorum: true}, State: st, Now: began.Add(after), Out: &apitypes.Status{}}
+		if slowOperations(b); len(b.Found.Texts()) != want {
+			t.Errorf("after %v: %q", after, b.Found.Texts())
 		}
 	}
 }
 
 func TestAStartThatHoldsUpAPromotionIsCritical(t *testing.T) {
 	began, primary := time.Date(2026, 1, 1, 3, 0, 0, 0, time.UTC), []policy.Placement{{Resource: "db:1", Node: "n2", Role: policy.RolePromoted}}
-	b := &builder{now: began.Add(slowStop), decision: &control.Decision{Plan: &policy.Plan{Placement: primary}}, state: &state.State{
+	b := &report.Builder{Now: began.Add(slowStop), Decision: &control.Decision{Plan: &policy.Plan{Placement: primary}}, State: &state.State{
 		Pending: map[string]*state.Operation{"1.0": {Node: "n1", At: began.UnixMilli(), Action: policy.Action{Task: policy.TaskStart, Resource: "db:0"}}},
 	}}
-	if found := b.run((*builder).waitingPromotions); len(found) != 1 || found[0].Level != finding.Critical {
+	if found := b.Run(waitingPromotions); len(found) != 1 || found[0].Level != finding.Critical {
 		t.Errorf("without a primary: %+v", found)
 	}
-	b.found, b.placed = nil, map[string][]policy.Placement{"db": primary}
-	if found := b.run((*builder).waitingPromotions); len(found) > 0 {
+	b.Found, b.Placed = nil, map[string][]policy.Placement{"db": primary}
+	if found := b.Run(waitingPromotions); len(found) > 0 {
 		t.Errorf("with one: %+v", found)
 	}
 }
@@ -58,16 +59,16 @@ func TestAPlannedRecoveryIsCritical(t *testing.T) {
 	now, s := time.Date(2026, 1, 1, 3, 0, 0, 0, time.UTC), state.New()
 	s.FenceLog = []state.FenceRecord{{Target: "n1", OK: true, Begun: now.UnixMilli(), Ended: now.UnixMilli()}}
 	primary := []policy.Placement{{Resource: "db:1", Node: "n2", Role: policy.RolePromoted}}
-	b := &builder{
-		now: now, state: s, cluster: apitypes.Cluster{Quorum: true}, decision: &control.Decision{Plan: &policy.Plan{Placement: primary}},
-		out:    &apitypes.Status{Next: []policy.Action{{Task: policy.TaskPromote, Resource: "db:1"}, {Task: policy.TaskStart, Resource: "web"}}},
-		placed: map[string][]policy.Placement{"db": {{Resource: "db:1", Node: "n2", Role: policy.RoleUnpromoted}}},
+	b := &report.Builder{
+		Now: now, State: s, Cluster: apitypes.Cluster{Quorum: true}, Decision: &control.Decision{Plan: &policy.Plan{Placement: primary}},
+		Out:    &apitypes.Status{Next: []policy.Action{{Task: policy.TaskPromote, Resource: "db:1"}, {Task: policy.TaskStart, Resource: "web"}}},
+		Placed: map[string][]policy.Placement{"db": {{Resource: "db:1", Node: "n2", Role: policy.RoleUnpromoted}}},
 	}
-	if found := b.run((*builder).pendingRecoveries).At(finding.Critical); !found.Has(PromotionWaits) || !found.Has(Down) {
+	if found := b.Run(pendingRecoveries).At(finding.Critical); !found.Has(PromotionWaits) || !found.Has(Down) {
 		t.Errorf("while nothing serves: %+v", found)
 	}
-	b.found, b.placed = nil, map[string][]policy.Placement{"db": primary, "web": {{Resource: "web", Node: "n2", Role: policy.RoleStarted}}}
-	if found := b.run((*builder).pendingRecoveries); len(found) > 0 {
+	b.Found, b.Placed = nil, map[string][]policy.Placement{"db": primary, "web": {{Resource: "web", Node: "n2", Role: policy.RoleStarted}}}
+	if found := b.Run(pendingRecoveries); len(found) > 0 {
 		t.Errorf("before a move: %+v", found)
 	}
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/control"
 	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
 	"github.com/holdfast-ha/holdfast/crm/internal/lookup"
+	"github.com/holdfast-ha/holdfast/crm/internal/observe/health/report"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/policy"
 )
@@ -26,17 +27,17 @@ func TestDegradedIsNamed(t *testing.T) {
 		}
 		return map[string]*state.ResourceHistory{"db": h}
 	}
-	b := &builder{state: &state.State{Nodes: map[string]*state.Node{
+	b := &report.Builder{State: &state.State{Nodes: map[string]*state.Node{
 		"n1": {Phase: state.PhaseMember, History: history(monitor(1, 0, ""), monitor(2, 190, "it is copied"))},
 		"n2": {Phase: state.PhaseMember, History: history(monitor(1, 190, "it was copied"), monitor(2, 0, ""))},
 		"n3": {Phase: state.PhaseLost, History: history(monitor(1, 190, "it is copied"))},
 	}}}
-	b.state.Config.Policy = &policy.Config{Resources: []policy.Resource{{ID: "dbs", Kind: policy.Clone, Children: []policy.Resource{{ID: "db"}}}}}
-	if on1, on2 := lookup.DegradedOn(b.state, "dbs", "n1"), lookup.DegradedOn(b.state, "dbs", "n2"); on1 != "it is copied" || on2 != "" {
+	b.State.Config.Policy = &policy.Config{Resources: []policy.Resource{{ID: "dbs", Kind: policy.Clone, Children: []policy.Resource{{ID: "db"}}}}}
+	if on1, on2 := lookup.DegradedOn(b.State, "dbs", "n1"), lookup.DegradedOn(b.State, "dbs", "n2"); on1 != "it is copied" || on2 != "" {
 		t.Errorf("against a move to n1: %q; to n2: %q", on1, on2)
 	}
-	b.failed = new(failedHistories).of(b.state)
-	if got, want := b.run((*builder).degraded).Texts(), []string{"db on n1 is degraded: it is copied"}; !slices.Equal(got, want) {
+	b.Failed = new(failedHistories).of(b.State)
+	if got, want := b.Run(degraded).Texts(), []string{"db on n1 is degraded: it is copied"}; !slices.Equal(got, want) {
 		t.Errorf("%q, not %q", got, want)
 	}
 }
@@ -85,24 +86,24 @@ func TestWhatHasFailedAndDoesNotServeIsCritical(t *testing.T) {
 			Resources:   []policy.Resource{{ID: "web"}, {ID: "ip"}},
 			Constraints: []policy.Constraint{{Colocation: &policy.Colocation{Resource: "ip", With: "web", Score: "INFINITY"}}},
 		}
-		b := &builder{now: now, state: s, failed: s, out: &apitypes.Status{}, placed: map[string][]policy.Placement{"web": c.placed, "ip": {n1}}}
+		b := &report.Builder{Now: now, State: s, Failed: s, Out: &apitypes.Status{}, Placed: map[string][]policy.Placement{"web": c.placed, "ip": {n1}}}
 		if story == "another instance serves" || story == "of one of two instances" {
-			b.placed["ip"] = on{n2}
+			b.Placed["ip"] = on{n2}
 		}
-		b.decision = &control.Decision{Plan: &policy.Plan{}}
+		b.Decision = &control.Decision{Plan: &policy.Plan{}}
 		promotable := c.placed[0].Resource == "web:0"
 		if promotable {
-			b.decision.Plan.Placement = on{{Resource: "web:0", Node: "n1", Role: policy.RolePromoted}}
+			b.Decision.Plan.Placement = on{{Resource: "web:0", Node: "n1", Role: policy.RolePromoted}}
 		}
 		if c.failed != "" {
-			b.out.Failures = []apitypes.Failure{{Resource: "web", Node: "n1", Operation: c.failed}}
+			b.Out.Failures = []apitypes.Failure{{Resource: "web", Node: "n1", Operation: c.failed}}
 			if story == "a start soon after" || promotable {
-				b.out.Failures[0].At = now
+				b.Out.Failures[0].At = now
 			}
 		}
 		got := ""
-		publish(b.run((*builder).outages), b.out)
-		for _, f := range b.out.Findings {
+		publish(b.Run(outages), b.Out)
+		for _, f := range b.Out.Findings {
 			got += fmt.Sprintf("%s %t", f.Kind, f.Critical)
 		}
 		if got != c.want {

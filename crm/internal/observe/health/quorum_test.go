@@ -8,6 +8,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
 	"github.com/holdfast-ha/holdfast/crm/internal/finding"
+	"github.com/holdfast-ha/holdfast/crm/internal/observe/health/report"
 	"github.com/holdfast-ha/holdfast/crm/state"
 )
 
@@ -19,14 +20,14 @@ func TestAStalledMemberIsNamedOnce(t *testing.T) {
 		"n1 critical": {"n2 n3", "n1", "n1"},
 		"n2 warning":  {"", "n3", "n2"},
 	} {
-		b := builder{state: state.New(), cluster: apitypes.Cluster{Leader: "n1"}}
+		b := &report.Builder{State: state.New(), Cluster: apitypes.Cluster{Leader: "n1"}}
 		for i, from := range cuts {
 			name := fmt.Sprint("n", i+1)
-			b.state.Nodes[name] = &state.Node{Phase: state.PhaseMember}
-			b.cluster.Members = append(b.cluster.Members, apitypes.Member{Name: name, CutFrom: strings.Fields(from)})
+			b.State.Nodes[name] = &state.Node{Phase: state.PhaseMember}
+			b.Cluster.Members = append(b.Cluster.Members, apitypes.Member{Name: name, CutFrom: strings.Fields(from)})
 		}
 		var got []string
-		for _, f := range b.run((*builder).stalledMembers) {
+		for _, f := range b.Run(stalledMembers) {
 			got = append(got, f.Node+map[finding.Level]string{finding.Critical: " critical", finding.Warn: " warning"}[f.Level])
 		}
 		if !slices.Equal(got, []string{want}) {
@@ -46,10 +47,10 @@ func TestAColdStartIsToldBeforeAnybodyIsLost(t *testing.T) {
 		"n1 has joined":          {2, 2, 1, 1},
 		"a daemon has restarted": {1, 1, 0, 0},
 	} {
-		b := builder{state: state.New(), cluster: apitypes.Cluster{Self: "n1", Quorum: true, Members: []apitypes.Member{{Name: "n1", Boot: x.heard}, {Name: "n3"}}}}
-		b.state.Nodes["n1"] = &state.Node{Phase: state.PhaseMember, Boot: x.joined}
-		b.state.Nodes["n3"] = &state.Node{Phase: state.PhaseMember, Boot: 1, ColdStart: x.mark}
-		if got := b.unseenSinceColdStart(); len(got) != x.want {
+		b := &report.Builder{State: state.New(), Cluster: apitypes.Cluster{Self: "n1", Quorum: true, Members: []apitypes.Member{{Name: "n1", Boot: x.heard}, {Name: "n3"}}}}
+		b.State.Nodes["n1"] = &state.Node{Phase: state.PhaseMember, Boot: x.joined}
+		b.State.Nodes["n3"] = &state.Node{Phase: state.PhaseMember, Boot: 1, ColdStart: x.mark}
+		if got := unseenSinceColdStart(b); len(got) != x.want {
 			t.Errorf("%s: %v", story, got)
 		}
 	}
@@ -67,11 +68,11 @@ func TestAStateFromBeforeTheStartIsNoReasonForAnOK(t *testing.T) {
 		"without quorum, status-stale tells": {2, 2, false, false},
 	} {
 		self := apitypes.Member{Name: "n1", Boot: x.boot, Incarnation: x.incarnation}
-		b := builder{state: state.New(), cluster: apitypes.Cluster{Self: "n1", Quorum: x.quorum, Members: []apitypes.Member{self}}}
-		b.state.Config.Version = 1
-		b.state.Nodes["n1"] = &state.Node{Phase: state.PhaseMember, Boot: 1, Incarnation: 1}
-		if b.catchingUp(); b.found.Has(CatchingUp) != x.warns {
-			t.Errorf("%s: %q", story, b.found.Texts())
+		b := &report.Builder{State: state.New(), Cluster: apitypes.Cluster{Self: "n1", Quorum: x.quorum, Members: []apitypes.Member{self}}}
+		b.State.Config.Version = 1
+		b.State.Nodes["n1"] = &state.Node{Phase: state.PhaseMember, Boot: 1, Incarnation: 1}
+		if catchingUp(b); b.Found.Has(CatchingUp) != x.warns {
+			t.Errorf("%s: %q", story, b.Found.Texts())
 		}
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/holdfast-ha/holdfast/crm/internal/decide"
+	"github.com/holdfast-ha/holdfast/crm/internal/observe/health/report"
 	"github.com/holdfast-ha/holdfast/crm/internal/service/reach"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/policy"
@@ -26,14 +27,14 @@ func TestTheStatusSaysWhoDoesNotReachWhat(t *testing.T) {
 		"no no no":       "critical: no node reaches 10.0.0.1, so ip on n1 may be unavailable",
 		"unable yes yes": "warning: 10.0.0.1 is not tested on n1: the daemon does not have permission to send pings",
 	} {
-		b := &builder{state: state.New(), decision: &decide.Decision{Plan: &policy.Plan{Current: []policy.Placement{{Resource: "ip", Node: "n1", Role: policy.RoleStarted}}}}}
-		b.state.Config.Policy, b.state.Nodes = config, map[string]*state.Node{}
+		b := &report.Builder{State: state.New(), Decision: &decide.Decision{Plan: &policy.Plan{Current: []policy.Placement{{Resource: "ip", Node: "n1", Role: policy.RoleStarted}}}}}
+		b.State.Config.Policy, b.State.Nodes = config, map[string]*state.Node{}
 		for i, result := range strings.Fields(results) {
 			name := fmt.Sprint("n", i+1)
-			b.state.Nodes[name] = &state.Node{Name: name, Phase: state.PhaseMember, Attributes: map[string]string{reach.Attribute("10.0.0.1"): result}}
+			b.State.Nodes[name] = &state.Node{Name: name, Phase: state.PhaseMember, Attributes: map[string]string{reach.Attribute("10.0.0.1"): result}}
 		}
 		got := ""
-		for _, f := range b.run((*builder).unreachedAddresses) {
+		for _, f := range b.Run(unreachedAddresses) {
 			got += string(f.Level) + ": " + f.Text
 		}
 		if got != want {

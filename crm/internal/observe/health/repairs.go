@@ -6,6 +6,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/crm/internal/finding"
 	"github.com/holdfast-ha/holdfast/crm/internal/lookup"
+	"github.com/holdfast-ha/holdfast/crm/internal/observe/health/report"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/internal/plain"
 )
@@ -29,29 +30,29 @@ var repairCodes = []finding.Explanation{{
 }}
 
 // unappliedEntries names the entries on which a node has panicked.
-func (b *builder) unappliedEntries() {
-	report := func(code finding.Code, level finding.Level, u state.Unapplied, format string) *entry {
-		return b.add(code, level, format, u.Node, u.Index, u.Command).on(u.Node).detail(plain.Line(u.Cause, 160))
+func unappliedEntries(b *report.Builder) {
+	report := func(code finding.Code, level finding.Level, u state.Unapplied, format string) *report.Entry {
+		return b.Add(code, level, format, u.Node, u.Index, u.Command).On(u.Node).WithDetail(plain.Line(u.Cause, 160))
 	}
 	const stuck = "%s cannot apply log entry %d (%s) because of an internal error; its resources keep running"
-	held := b.state.Repairs.Held
+	held := b.State.Repairs.Held
 	if held != nil {
 		own, until := held.Entry, ", and it waits for a repair"
-		if own.Node = cmp.Or(b.cluster.Self, "this node"); b.cluster.Format != 0 && b.cluster.Format < state.RepairFormat {
+		if own.Node = cmp.Or(b.Cluster.Self, "this node"); b.Cluster.Format != 0 && b.Cluster.Format < state.RepairFormat {
 			until = "; a repair needs release 0.5 on all members"
 		}
 		report(EntryUnapplied, finding.Critical, own, stuck+until)
 	}
-	for _, u := range b.state.Latest().Repairs.Waiting {
-		if held == nil || u.Node != b.cluster.Self {
+	for _, u := range b.State.Latest().Repairs.Waiting {
+		if held == nil || u.Node != b.Cluster.Self {
 			report(EntryUnapplied, finding.Critical, u, stuck)
 		}
 	}
-	if r := b.state.Repairs.Last; r != nil && b.now.Sub(lookup.Time(r.At)) < 24*time.Hour {
+	if r := b.State.Repairs.Last; r != nil && b.Now.Sub(lookup.Time(r.At)) < 24*time.Hour {
 		outcome := "it has copied the state of another node"
 		if r.Skipped {
 			outcome = "all nodes have skipped the entry"
 		}
-		report(EntryRepaired, finding.Warn, r.Entry, "%s could not apply log entry %d (%s) because of an internal error; "+outcome).since(lookup.Time(r.At))
+		report(EntryRepaired, finding.Warn, r.Entry, "%s could not apply log entry %d (%s) because of an internal error; "+outcome).WithSince(lookup.Time(r.At))
 	}
 }

@@ -3,6 +3,7 @@ package health
 import (
 	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
 	"github.com/holdfast-ha/holdfast/crm/internal/finding"
+	"github.com/holdfast-ha/holdfast/crm/internal/observe/health/report"
 	"github.com/holdfast-ha/holdfast/internal/plain"
 )
 
@@ -22,11 +23,11 @@ var rollCodes = []finding.Explanation{{
 	Remedy:  "See 'crm roll status' and 'crm roll log', and fix the cause. Then run 'crm roll resume', 'crm roll skip NODE' or 'crm roll abort'.",
 }}
 
-func (b *builder) stoppedRoll() {
-	for _, why := range b.state.RolloutFailures() {
-		b.warn(RolloutFailed, "a rollout stopped: %s", plain.Line(why, 130)).fix("crm roll status")
+func stoppedRoll(b *report.Builder) {
+	for _, why := range b.State.RolloutFailures() {
+		b.Warn(RolloutFailed, "a rollout stopped: %s", plain.Line(why, 130)).WithFix("crm roll status")
 	}
-	if r := b.out.Roll; r != nil && r.State == apitypes.RollStopped {
-		b.warn(RollStopped, "roll %d has stopped: %s", r.ID, plain.Line(r.Why, 130)).fix("crm roll status")
+	if r := b.Out.Roll; r != nil && r.State == apitypes.RollStopped {
+		b.Warn(RollStopped, "roll %d has stopped: %s", r.ID, plain.Line(r.Why, 130)).WithFix("crm roll status")
 	}
 }

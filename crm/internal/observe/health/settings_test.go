@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
+	"github.com/holdfast-ha/holdfast/crm/internal/observe/health/report"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/policy"
 )
@@ -28,10 +29,10 @@ func TestEachSettingHasItsOwnAuthor(t *testing.T) {
 	}
 	yes, no, on, stopped, unset := true, false, "true", "Stopped", ""
 	authors := func() map[string]string {
-		b := &builder{state: s, out: &apitypes.Status{}, config: s.Config.Policy}
-		b.listSettings()
+		b := &report.Builder{State: s, Out: &apitypes.Status{}, Config: s.Config.Policy}
+		listSettings(b)
 		out := map[string]string{}
-		for _, m := range b.out.Manual {
+		for _, m := range b.Out.Manual {
 			out[m.ID] = m.Author
 		}
 		return out

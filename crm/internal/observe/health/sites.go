@@ -6,67 +6,68 @@ import (
 
 	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
 	"github.com/holdfast-ha/holdfast/crm/internal/node/backend"
+	"github.com/holdfast-ha/holdfast/crm/internal/observe/health/report"
 	"github.com/holdfast-ha/holdfast/crm/internal/service/db"
 	"github.com/holdfast-ha/holdfast/crm/internal/sites/protocol"
 	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 )
 
 // describeSites adds the latest observation of the sites. Without quorum, nothing keeps it current.
-func (b *builder) describeSites(node backend.Backend) {
+func describeSites(b *report.Builder, node backend.Backend) {
 	link := backend.ServicesOf(node).Sites
-	if link == nil || b.state.SiteTicket() == "" || !b.cluster.Quorum {
+	if link == nil || b.State.SiteTicket() == "" || !b.Cluster.Quorum {
 		return
 	}
 	if last := link.Last(); last != nil {
-		b.out.Sites = new(*last)
-		b.out.Sites.Local.Record, b.out.Sites.Local.Revision = b.state.SiteRecord()
-		b.out.Sites.Local.Drill = b.state.SiteDrill().Phase
+		b.Out.Sites = new(*last)
+		b.Out.Sites.Local.Record, b.Out.Sites.Local.Revision = b.State.SiteRecord()
+		b.Out.Sites.Local.Drill = b.State.SiteDrill().Phase
 	}
 }
 
 // sites finds a broken link, a missing or second primary site, a drill and a standby site that falls behind.
-func (b *builder) sites() {
-	b.detachedDatabases()
-	s := b.out.Sites
+func sites(b *report.Builder) {
+	detachedDatabases(b)
+	s := b.Out.Sites
 	if s == nil {
 		return
 	}
 	me, other, answers := s.Local, s.Other, s.Error == ""
 	if !answers {
-		b.warn(protocol.Unreachable, "cannot query site %s: %s", other.Name, s.Error)
+		b.Warn(protocol.Unreachable, "cannot query site %s: %s", other.Name, s.Error)
 		other = apitypes.SiteReport{Site: protocol.Site{Name: other.Name}}
 	}
 	if other.CallerRole != "" {
-		b.warn(protocol.BroadCertificate, "this site's certificate has the role %s at site %s, and can stop any service there: replace it with one from 'crm access issue NAME --role site'", other.CallerRole, other.Name)
+		b.Warn(protocol.BroadCertificate, "this site's certificate has the role %s at site %s, and can stop any service there: replace it with one from 'crm access issue NAME --role site'", other.CallerRole, other.Name)
 	}
-	drill := b.drillAt(me) || b.drillAt(other)
+	drill := drillAt(b, me) || drillAt(b, other)
 	switch {
 	case !drill && (hasRival(me) || hasRival(other)), (me.Writable() || me.Serving) && (other.Writable() || other.Serving):
-		b.critical(protocol.TwoPrimaries, "both site %s and site %s accept writes: stop the clients of one, and see 'crm explain %s'", me.Name, other.Name, protocol.TwoPrimaries)
+		b.Critical(protocol.TwoPrimaries, "both site %s and site %s accept writes: stop the clients of one, and see 'crm explain %s'", me.Name, other.Name, protocol.TwoPrimaries)
 	case !answers:
 		if me.Role != protocol.Primary && me.Role != protocol.Standby {
-			b.critical(protocol.NoPrimary, "this site is %s, and promotes nothing until site %s answers: if that site is off, run 'crm site takeover'", me.Role, other.Name)
+			b.Critical(protocol.NoPrimary, "this site is %s, and promotes nothing until site %s answers: if that site is off, run 'crm site takeover'", me.Role, other.Name)
 		}
-	case b.newerAt(me, other) || b.newerAt(other, me):
+	case newerAt(b, me, other) || newerAt(b, other, me):
 	case me.Role != protocol.Primary && other.Role != protocol.Primary:
-		b.critical(protocol.NoPrimary, "site %s is %s and site %s is %s: if this persists, run 'crm site takeover' at the site with the current data", me.Name, me.Role, other.Name, other.Role)
+		b.Critical(protocol.NoPrimary, "site %s is %s and site %s is %s: if this persists, run 'crm site takeover' at the site with the current data", me.Name, me.Role, other.Name, other.Role)
 	case !drill:
 		for _, name := range mapkeys.Sorted(me.Databases) {
 			if lag := s.Lag(name); lag == nil {
-				b.warn(protocol.NotReplicating, "the standby site is not streaming %s from a primary: see 'crm status' at both sites", name).about(name, "")
+				b.Warn(protocol.NotReplicating, "the standby site is not streaming %s from a primary: see 'crm status' at both sites", name).About(name, "")
 			} else if lag.Seconds > 60 {
-				b.warn(protocol.NotReplicating, "%s lags by %s at the standby site", name, lag).about(name, "")
+				b.Warn(protocol.NotReplicating, "%s lags by %s at the standby site", name, lag).About(name, "")
 			}
 		}
 	}
 }
 
 // drillAt reports a site's drill, if there is one.
-func (b *builder) drillAt(site apitypes.SiteReport) bool {
+func drillAt(b *report.Builder, site apitypes.SiteReport) bool {
 	if site.Drill == protocol.DrillRunning {
-		b.warn(protocol.InDrill, "site %s is in a drill, and receives no commits; its writes will be discarded by 'crm site drill end' there", site.Name)
+		b.Warn(protocol.InDrill, "site %s is in a drill, and receives no commits; its writes will be discarded by 'crm site drill end' there", site.Name)
 	} else if site.Drill != "" {
-		b.warn(protocol.InDrill, "the drill at site %s is ending: its servers are %s", site.Name, site.Drill)
+		b.Warn(protocol.InDrill, "the drill at site %s is ending: its servers are %s", site.Name, site.Drill)
 	}
 	return site.Drill != ""
 }
@@ -82,7 +83,7 @@ func hasRival(site apitypes.SiteReport) bool {
 }
 
 // newerAt reports the databases of which a standby site has newer data than a site that is waiting for an operator.
-func (b *builder) newerAt(standby, other apitypes.SiteReport) (found bool) {
+func newerAt(b *report.Builder, standby, other apitypes.SiteReport) (found bool) {
 	waits := other.Vacant || other.Role == protocol.Unconfirmed || other.Role == protocol.Standby
 	if standby.Role != protocol.Standby || !waits || other.Starting {
 		return false
@@ -91,17 +92,17 @@ func (b *builder) newerAt(standby, other apitypes.SiteReport) (found bool) {
 		stopped := other.Vacant && len(other.Databases[name].Servers) == 0 // perhaps on purpose
 		if newer := standby.NewerThan(other, name); newer != "" && !stopped {
 			found = true
-			b.critical(protocol.NewerData, "%s: to continue with that data, run 'crm site takeover' at site %s", newer, standby.Name).about(name, "")
+			b.Critical(protocol.NewerData, "%s: to continue with that data, run 'crm site takeover' at site %s", newer, standby.Name).About(name, "")
 		}
 	}
 	return found
 }
 
 // detachedDatabases finds the databases that have followed a site, and are no longer coordinated with it.
-func (b *builder) detachedDatabases() {
-	for _, c := range db.WithRecords(b.config) {
-		if primary := db.ReadReplication(b.state, c).Primary; strings.HasPrefix(primary, "site ") && !slices.Contains(b.state.SiteDatabases(), c.ID) {
-			b.critical(protocol.Followed, "%s has followed %s, and stays read-only: restore the site block and its ticket constraint", c.ID, primary).about(c.ID, "")
+func detachedDatabases(b *report.Builder) {
+	for _, c := range db.WithRecords(b.Config) {
+		if primary := db.ReadReplication(b.State, c).Primary; strings.HasPrefix(primary, "site ") && !slices.Contains(b.State.SiteDatabases(), c.ID) {
+			b.Critical(protocol.Followed, "%s has followed %s, and stays read-only: restore the site block and its ticket constraint", c.ID, primary).About(c.ID, "")
 		}
 	}
 }

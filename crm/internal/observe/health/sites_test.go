@@ -5,6 +5,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
 	"github.com/holdfast-ha/holdfast/crm/internal/finding"
+	"github.com/holdfast-ha/holdfast/crm/internal/observe/health/report"
 	"github.com/holdfast-ha/holdfast/crm/internal/sites/protocol"
 	"github.com/holdfast-ha/holdfast/crm/state"
 )
@@ -36,7 +37,7 @@ func TestBothSitesReportNewerDataASecondPrimaryAndADrill(t *testing.T) {
 		}
 		for _, view := range views {
 			st := state.New()
-			found := (&builder{state: st, config: st.Config.Policy, out: &apitypes.Status{Sites: &view}}).run((*builder).sites)
+			found := (&report.Builder{State: st, Config: st.Config.Policy, Out: &apitypes.Status{Sites: &view}}).Run(sites)
 			if !found.At(c.level).Has(c.want) || c.level == finding.Warn && len(found) > 1 {
 				t.Errorf("%s: site %s reports %q", name, view.Local.Name, found.Texts())
 			}

@@ -7,12 +7,12 @@ import (
 
 	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
 	"github.com/holdfast-ha/holdfast/crm/internal/decide"
-	"github.com/holdfast-ha/holdfast/crm/internal/finding"
 	"github.com/holdfast-ha/holdfast/crm/internal/fleet/rollview"
 	"github.com/holdfast-ha/holdfast/crm/internal/jobs/jobview"
 	"github.com/holdfast-ha/holdfast/crm/internal/language/static"
 	"github.com/holdfast-ha/holdfast/crm/internal/lookup"
 	"github.com/holdfast-ha/holdfast/crm/internal/node/backend"
+	"github.com/holdfast-ha/holdfast/crm/internal/observe/health/report"
 	"github.com/holdfast-ha/holdfast/crm/render"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/internal/mapkeys"
@@ -29,116 +29,97 @@ type Reporter struct {
 
 // Status builds the status from one state, one view of the membership and one decision.
 func (r *Reporter) Status(node backend.Backend, now time.Time) *apitypes.Status {
-	b := &builder{state: node.State(), cluster: node.Cluster(), now: now}
-	b.failed, b.config, b.dangers = r.failed.of(b.state), b.state.Effective(now), r.dangers.of(&b.state.Config)
-	if b.decision, b.undecided = node.Decision(now); b.undecided != nil {
-		b.decision = &decide.Decision{Plan: &policy.Plan{}}
+	b := &report.Builder{State: node.State(), Cluster: node.Cluster(), Now: now}
+	b.Failed, b.Config, b.Dangers = r.failed.of(b.State), b.State.Effective(now), r.dangers.of(&b.State.Config)
+	if b.Decision, b.Undecided = node.Decision(now); b.Undecided != nil {
+		b.Decision = &decide.Decision{Plan: &policy.Plan{}}
 	}
-	c, plan := &b.state.Config, b.decision.Plan
-	unneeded := static.FencingUnneeded(b.state.InForce())
-	b.out = &apitypes.Status{
-		Index: b.state.Index, Time: now.UTC(), Node: node.Self(), Version: node.Version(), Cluster: b.cluster,
+	c, plan := &b.State.Config, b.Decision.Plan
+	unneeded := static.FencingUnneeded(b.State.InForce())
+	b.Out = &apitypes.Status{
+		Index: b.State.Index, Time: now.UTC(), Node: node.Self(), Version: node.Version(), Cluster: b.Cluster,
 		Config: apitypes.ConfigInfo{Version: c.Version, Author: c.Author, Comment: secretive.Remark(c.Comment), At: lookup.Time(c.At)},
 		Options: apitypes.Switches{
-			Fencing: decide.FencingEnabled(b.config) || unneeded, FencingUnneeded: unneeded,
-			Maintenance: policy.IsTrue(state.Option(b.config, "maintenance-mode")),
-			StopAll:     policy.IsTrue(state.Option(b.config, "stop-all-resources")),
-			NoMajority:  strings.EqualFold(state.Option(b.config, "no-quorum-policy"), "ignore"),
+			Fencing: decide.FencingEnabled(b.Config) || unneeded, FencingUnneeded: unneeded,
+			Maintenance: policy.IsTrue(state.Option(b.Config, "maintenance-mode")),
+			StopAll:     policy.IsTrue(state.Option(b.Config, "stop-all-resources")),
+			NoMajority:  strings.EqualFold(state.Option(b.Config, "no-quorum-policy"), "ignore"),
 		},
-		Shape: Shape(b.config), Problems: slices.Concat(plan.Problems, policy.OrderLoops(c.Policy)),
-		Placement: plan.Current, Spared: b.decision.Spared,
+		Shape: Shape(b.Config), Problems: slices.Concat(plan.Problems, policy.OrderLoops(c.Policy)),
+		Placement: plan.Current, Spared: b.Decision.Spared,
 	}
-	b.awaitsTicket, b.out.Blocked = lookup.AwaitingTickets(b.state, b.decision)
+	b.AwaitsTicket, b.Out.Blocked = lookup.AwaitingTickets(b.State, b.Decision)
 	if outlooks := backend.ServicesOf(node).Outlooks; outlooks != nil {
-		b.outlook = outlooks.Current()
+		b.Outlook = outlooks.Current()
 	}
-	b.describe()
-	b.describeStore(node)
-	b.listDatabases(node)
-	b.out.Tickets = Tickets(b.state, b.decision)
-	b.describeSites(node)
-	b.out.Jobs = jobview.List(b.state, now)
-	if b.state.ServiceRoll.Open() {
-		b.out.Roll = rollview.OfServices(b.state, now)
-	} else if b.state.Roll.Open() {
-		b.out.Roll = rollview.Of(b.state, now, false)
+	describe(b)
+	describeStore(b, node)
+	listDatabases(b, node)
+	b.Out.Tickets = Tickets(b.State, b.Decision)
+	describeSites(b, node)
+	b.Out.Jobs = jobview.List(b.State, now)
+	if b.State.ServiceRoll.Open() {
+		b.Out.Roll = rollview.OfServices(b.State, now)
+	} else if b.State.Roll.Open() {
+		b.Out.Roll = rollview.Of(b.State, now, false)
 	}
-	b.run(checks...)
-	publish(b.found, b.out)
-	return b.out
+	b.Run(checks...)
+	publish(b.Found, b.Out)
+	return b.Out
 }
 
 // describe fills in the facts. Each step may read what the earlier ones have written.
-func (b *builder) describe() {
-	b.placeLeftRunning()
-	b.placeWithoutQuorum()
-	b.placeStandalone()
-	b.listRemoved()
-	b.listOperations()
-	b.listNodes()
-	b.addDownSince()
-	b.listStranded()
-	b.listFailures()
-	b.listResources()
-	b.listFencing()
-	b.listSettings()
-	b.listVirtualServers()
-}
-
-// builder holds the inputs of one status, and what is made of them.
-type builder struct {
-	state     *state.State
-	failed    *state.State // with only the histories that may have a failure
-	config    *policy.Config
-	cluster   apitypes.Cluster
-	now       time.Time
-	decision  *decide.Decision
-	undecided error
-	outlook   backend.Outlook
-	dangers   finding.List // of the configuration
-
-	awaitsTicket map[string]bool // by resource
-
-	out    *apitypes.Status
-	placed map[string][]policy.Placement // by primitive
-	found  finding.List
+func describe(b *report.Builder) {
+	placeLeftRunning(b)
+	placeWithoutQuorum(b)
+	placeStandalone(b)
+	listRemoved(b)
+	listOperations(b)
+	listNodes(b)
+	addDownSince(b)
+	listStranded(b)
+	listFailures(b)
+	listResources(b)
+	listFencing(b)
+	listSettings(b)
+	listVirtualServers(b)
 }
 
 // listResources builds the tree of what is configured, and adds what still runs although it is configured no more.
-func (b *builder) listResources() {
-	b.placed = map[string][]policy.Placement{}
-	for _, p := range b.out.Placement {
+func listResources(b *report.Builder) {
+	b.Placed = map[string][]policy.Placement{}
+	for _, p := range b.Out.Placement {
 		name := state.BaseName(p.Resource)
-		b.placed[name] = append(b.placed[name], p)
+		b.Placed[name] = append(b.Placed[name], p)
 	}
 	configured := map[string]bool{}
-	for i := range b.config.Resources {
-		r := b.resource(&b.config.Resources[i], configured)
-		b.out.Resources = append(b.out.Resources, r)
+	for i := range b.Config.Resources {
+		r := resource(b, &b.Config.Resources[i], configured)
+		b.Out.Resources = append(b.Out.Resources, r)
 	}
 	agents := map[string]string{}
-	for _, p := range b.out.Placement {
+	for _, p := range b.Out.Placement {
 		name := state.BaseName(p.Resource)
 		if !p.Orphaned || configured[name] || configured[p.Resource] || !lookup.Active(p) {
 			continue
 		}
 		configured[p.Resource] = true
 		if len(agents) == 0 {
-			agents = render.HistoryAgents(b.state.Status(b.cluster.Leader, b.cluster.Quorum))
+			agents = render.HistoryAgents(b.State.Status(b.Cluster.Leader, b.Cluster.Quorum))
 		}
-		b.out.Resources = append(b.out.Resources, apitypes.Resource{
+		b.Out.Resources = append(b.Out.Resources, apitypes.Resource{
 			ID: p.Resource, Kind: policy.Primitive, Agent: agents[p.Resource], Role: p.Role, Orphaned: true, Instances: []policy.Placement{p},
 		})
 	}
 }
 
-func (b *builder) resource(c *policy.Resource, configured map[string]bool) apitypes.Resource {
+func resource(b *report.Builder, c *policy.Resource, configured map[string]bool) apitypes.Resource {
 	configured[c.ID] = true
 	r := apitypes.Resource{ID: c.ID, Kind: c.Kind, Description: c.Description, Role: policy.RoleStopped}
 	if c.Kind == policy.Primitive {
 		class, provider, typ := c.Class, c.Provider, c.Type
 		params := c.Params
-		if t := template(b.config, c.Template); t != nil {
+		if t := template(b.Config, c.Template); t != nil {
 			class, provider, typ = t.Class, t.Provider, t.Type
 			params = slices.Concat(params, t.Params)
 		}
@@ -147,20 +128,20 @@ func (b *builder) resource(c *policy.Resource, configured map[string]bool) apity
 		if trait.Balancer.Has(class, typ) {
 			r.Address = lookup.Address(params, "address")
 		}
-		r.StandsBy, r.AwaitsTicket = b.decision.StandsBy(c.ID), b.awaitsTicket[c.ID]
-		for _, p := range b.placed[c.ID] {
+		r.StandsBy, r.AwaitsTicket = b.Decision.StandsBy(c.ID), b.AwaitsTicket[c.ID]
+		for _, p := range b.Placed[c.ID] {
 			addInstance(&r, p)
 		}
 	}
 	for i := range c.Children {
-		child := b.resource(&c.Children[i], configured)
+		child := resource(b, &c.Children[i], configured)
 		r.Role = higher(r.Role, child.Role)
 		r.Failed = r.Failed || child.Failed
 		r.Unmanaged = r.Unmanaged || child.Unmanaged
 		r.Disabled = r.Disabled || child.Disabled
 		r.Children = append(r.Children, child)
 	}
-	for _, x := range b.out.Blocked {
+	for _, x := range b.Out.Blocked {
 		if state.BaseName(x.Resource) == c.ID {
 			for _, why := range x.Reasons {
 				r.Blocked = append(r.Blocked, why.Text)
@@ -168,7 +149,7 @@ func (b *builder) resource(c *policy.Resource, configured map[string]bool) apity
 		}
 	}
 	r.Blocked = slices.Compact(r.Blocked)
-	for _, op := range b.out.Pending {
+	for _, op := range b.Out.Pending {
 		if state.BaseName(op.Resource) == c.ID && op.Task != policy.TaskMonitor {
 			r.Pending = op.Task + " on " + op.Node
 		}
@@ -205,22 +186,22 @@ func bare(list []policy.Resource) []policy.Resource {
 }
 
 // listRemoved lists what was removed, and marks it where it is active.
-func (b *builder) listRemoved() {
+func listRemoved(b *report.Builder) {
 	gone := map[string]bool{}
-	for _, r := range b.state.Removed {
+	for _, r := range b.State.Removed {
 		for _, name := range r.Gone {
 			gone[name] = true
 			if nodes := r.On[name]; len(nodes) > 0 {
-				b.out.Removing = append(b.out.Removing, apitypes.Removing{Resource: name, Nodes: nodes, Waits: r.Waits})
+				b.Out.Removing = append(b.Out.Removing, apitypes.Removing{Resource: name, Nodes: nodes, Waits: r.Waits})
 			}
 		}
 	}
 	if len(gone) == 0 {
 		return
 	}
-	b.out.Placement = slices.Clone(b.out.Placement)
-	for i := range b.out.Placement {
-		if p := &b.out.Placement[i]; gone[state.BaseName(p.Resource)] {
+	b.Out.Placement = slices.Clone(b.Out.Placement)
+	for i := range b.Out.Placement {
+		if p := &b.Out.Placement[i]; gone[state.BaseName(p.Resource)] {
 			p.Orphaned, p.Disabled = true, false
 		}
 	}

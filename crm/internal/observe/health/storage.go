@@ -6,6 +6,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/decide"
 	"github.com/holdfast-ha/holdfast/crm/internal/finding"
 	"github.com/holdfast-ha/holdfast/crm/internal/lookup"
+	"github.com/holdfast-ha/holdfast/crm/internal/observe/health/report"
 	"github.com/holdfast-ha/holdfast/crm/internal/service/db"
 	"github.com/holdfast-ha/holdfast/crm/internal/service/drbd"
 	"github.com/holdfast-ha/holdfast/crm/state"
@@ -34,46 +35,46 @@ var storageCodes = []finding.Explanation{
 }
 
 // lostStorage finds storage that several nodes have failed to start, with no node left to try.
-func (b *builder) lostStorage() {
-	failed := decide.AwaitingRetry(b.decision.Plan, b.state)
+func lostStorage(b *report.Builder) {
+	failed := decide.AwaitingRetry(b.Decision.Plan, b.State)
 	for _, name := range mapkeys.Sorted(failed) {
-		if len(failed[name]) > 1 && (trait.Mount | trait.Volume).Of(state.FindResource(b.config, name)) {
+		if len(failed[name]) > 1 && (trait.Mount | trait.Volume).Of(state.FindResource(b.Config, name)) {
 			nodes := lists.Map(failed[name], func(f decide.FailedStart) string { return f.Node })
-			b.critical(StorageLost, "no node can use the storage of %s: its start failed on %s", name, plain.Few(nodes, 5)).about(name, "")
+			b.Critical(StorageLost, "no node can use the storage of %s: its start failed on %s", name, plain.Few(nodes, 5)).About(name, "")
 		}
 	}
 }
 
 // mirrors finds the copies of DRBD volumes that are not current.
-func (b *builder) mirrors() {
-	for _, v := range drbd.Volumes(b.config) {
-		if self := b.cluster.Self; !b.cluster.Quorum {
-			if slices.Contains(lookup.PromotedNodes(b.placed[v.Primitive]), self) && len(lists.Filter(b.placed[v.Primitive], lookup.Active)) > 1 {
-				b.critical(MirrorFrozen, "%s: if DRBD on %s has lost its peer too, it suspends all writes until quorum returns", v.Primitive, self).about(v.Primitive, self)
+func mirrors(b *report.Builder) {
+	for _, v := range drbd.Volumes(b.Config) {
+		if self := b.Cluster.Self; !b.Cluster.Quorum {
+			if slices.Contains(lookup.PromotedNodes(b.Placed[v.Primitive]), self) && len(lists.Filter(b.Placed[v.Primitive], lookup.Active)) > 1 {
+				b.Critical(MirrorFrozen, "%s: if DRBD on %s has lost its peer too, it suspends all writes until quorum returns", v.Primitive, self).About(v.Primitive, self)
 			}
 			continue
 		}
-		for _, node := range mapkeys.Sorted(b.state.Nodes) {
-			if why := db.RestoredOn(b.state, v.Name, node); why != "" {
-				b.critical(MirrorDiffers, "%s: %s: see 'crm explain %s'", v.Primitive, why, MirrorDiffers).about(v.Primitive, node)
+		for _, node := range mapkeys.Sorted(b.State.Nodes) {
+			if why := db.RestoredOn(b.State, v.Name, node); why != "" {
+				b.Critical(MirrorDiffers, "%s: %s: see 'crm explain %s'", v.Primitive, why, MirrorDiffers).About(v.Primitive, node)
 			}
 		}
-		running := lists.Filter(b.placed[v.Primitive], lookup.Running)
+		running := lists.Filter(b.Placed[v.Primitive], lookup.Running)
 		served := slices.ContainsFunc(running, func(p policy.Placement) bool {
-			return p.Role == policy.RolePromoted || db.MirrorUnfit(b.state, v.Name, p.Node) == ""
+			return p.Role == policy.RolePromoted || db.MirrorUnfit(b.State, v.Name, p.Node) == ""
 		})
 		for _, p := range running {
-			r := db.ReplicaOn(b.state, v.Name, p.Node)
-			switch why, disk := db.MirrorUnfit(b.state, v.Name, p.Node), r.Disk; {
+			r := db.ReplicaOn(b.State, v.Name, p.Node)
+			switch why, disk := db.MirrorUnfit(b.State, v.Name, p.Node), r.Disk; {
 			case r.Connection == drbd.Suspended && p.Role == policy.RolePromoted:
-				b.critical(MirrorFrozen, "%s: DRBD on %s has suspended all writes: see 'crm explain %s'", v.Primitive, p.Node, MirrorFrozen).about(v.Primitive, p.Node)
+				b.Critical(MirrorFrozen, "%s: DRBD on %s has suspended all writes: see 'crm explain %s'", v.Primitive, p.Node, MirrorFrozen).About(v.Primitive, p.Node)
 			case r.Connection == "StandAlone" && len(running) > 1 && !p.Unmanaged:
-				b.critical(MirrorDiffers, "%s: DRBD on %s has stopped connecting, so it may have writes that its peer lacks: see 'crm explain %s'", v.Primitive, p.Node, MirrorDiffers).about(v.Primitive, p.Node)
-			case why == "" || disk == "" || db.RestoredOn(b.state, v.Name, p.Node) != "" || disk == drbd.UpToDate && p.Role == policy.RolePromoted:
-			case served || p.Unmanaged || b.awaitsPromotion(v.Primitive):
-				b.warn(MirrorDegraded, "%s is not redundant: %s", v.Primitive, why).about(v.Primitive, p.Node)
+				b.Critical(MirrorDiffers, "%s: DRBD on %s has stopped connecting, so it may have writes that its peer lacks: see 'crm explain %s'", v.Primitive, p.Node, MirrorDiffers).About(v.Primitive, p.Node)
+			case why == "" || disk == "" || db.RestoredOn(b.State, v.Name, p.Node) != "" || disk == drbd.UpToDate && p.Role == policy.RolePromoted:
+			case served || p.Unmanaged || awaitsPromotion(b, v.Primitive):
+				b.Warn(MirrorDegraded, "%s is not redundant: %s", v.Primitive, why).About(v.Primitive, p.Node)
 			default:
-				b.critical(MirrorOutdated, "%s is not promoted, because %s: bring the peer node back online, or see 'crm explain %s'", v.Primitive, why, MirrorOutdated).about(v.Primitive, p.Node)
+				b.Critical(MirrorOutdated, "%s is not promoted, because %s: bring the peer node back online, or see 'crm explain %s'", v.Primitive, why, MirrorOutdated).About(v.Primitive, p.Node)
 			}
 		}
 	}

@@ -3,6 +3,7 @@ package health
 import (
 	"github.com/holdfast-ha/holdfast/crm/internal/finding"
 	"github.com/holdfast-ha/holdfast/crm/internal/node/backend"
+	"github.com/holdfast-ha/holdfast/crm/internal/observe/health/report"
 	"github.com/holdfast-ha/holdfast/internal/bytesize"
 )
 
@@ -27,33 +28,33 @@ var storeCodes = []finding.Explanation{{
 }}
 
 // describeStore says nothing in a cluster without applications.
-func (b *builder) describeStore(node backend.Backend) {
-	if s := backend.StoreOf(node); s != nil && (s.Store().InUse || s.Err() != nil || b.state.Config.Cluster.Coordination != nil) {
-		b.out.Store = backend.DescribeStore(node)
+func describeStore(b *report.Builder, node backend.Backend) {
+	if s := backend.StoreOf(node); s != nil && (s.Store().InUse || s.Err() != nil || b.State.Config.Cluster.Coordination != nil) {
+		b.Out.Store = backend.DescribeStore(node)
 	}
 }
 
 // fillingStore finds the store and its spaces at nine tenths of their quotas.
-func (b *builder) fillingStore() {
-	s := b.out.Store
+func fillingStore(b *report.Builder) {
+	s := b.Out.Store
 	if s == nil || s.Broken != "" {
 		return
 	}
 	fills := func(bytes, quota int64) bool { return quota > 0 && 10*bytes >= 9*quota }
 	if fills(s.Bytes, s.Quota) {
-		b.warn(StoreFills, "the store has used %d%% of %s; writes fail when it is full: delete keys, or raise its quota", 100*s.Bytes/s.Quota, bytesize.Text(s.Quota))
+		b.Warn(StoreFills, "the store has used %d%% of %s; writes fail when it is full: delete keys, or raise its quota", 100*s.Bytes/s.Quota, bytesize.Text(s.Quota))
 	}
 	if s.NoSpace {
-		b.warn(StoreAlarm, "the store's NOSPACE alarm is active, so some writes and /health fail: delete keys, raise the quota, or run 'etcdctl alarm disarm'")
+		b.Warn(StoreAlarm, "the store's NOSPACE alarm is active, so some writes and /health fail: delete keys, raise the quota, or run 'etcdctl alarm disarm'")
 	}
 	for _, u := range s.Shares {
 		if fills(u.Held, u.Allowed) || fills(u.Total, u.Limit) {
-			b.warn(StoreShareFills, "the store is running out of %s for %s: %d of %d are in use", u.Resource, u.Holder, u.Held, u.Allowed)
+			b.Warn(StoreShareFills, "the store is running out of %s for %s: %d of %d are in use", u.Resource, u.Holder, u.Held, u.Allowed)
 		}
 	}
 	for _, space := range s.Spaces {
 		if fills(space.Bytes, space.Quota) {
-			b.warn(StoreFills, "the store's space %.40q has used %d%% of %s: delete keys, or raise its quota", space.Prefix, 100*space.Bytes/space.Quota, bytesize.Text(space.Quota))
+			b.Warn(StoreFills, "the store's space %.40q has used %d%% of %s: delete keys, or raise its quota", space.Prefix, 100*space.Bytes/space.Quota, bytesize.Text(space.Quota))
 		}
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/decide"
 	"github.com/holdfast-ha/holdfast/crm/internal/finding"
 	"github.com/holdfast-ha/holdfast/crm/internal/lookup"
+	"github.com/holdfast-ha/holdfast/crm/internal/observe/health/report"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/internal/lists"
 	"github.com/holdfast-ha/holdfast/internal/mapkeys"
@@ -48,19 +49,19 @@ func Tickets(s *state.State, d *decide.Decision) (out []apitypes.Ticket) {
 	return out
 }
 
-func (b *builder) tickets() {
-	for _, t := range b.out.Tickets {
+func tickets(b *report.Builder) {
+	for _, t := range b.Out.Tickets {
 		if t.Unconfirmed {
-			b.critical(TicketUnconfirmed, "ticket %s is unconfirmed after an outage of the whole cluster, so its resources and jobs do not start", t.Name)
+			b.Critical(TicketUnconfirmed, "ticket %s is unconfirmed after an outage of the whole cluster, so its resources and jobs do not start", t.Name)
 		} else if t.Granted && t.Standby {
-			b.warn(TicketInStandby, "ticket %s is in standby", t.Name).fix("crm ticket activate " + t.Name)
+			b.Warn(TicketInStandby, "ticket %s is in standby", t.Name).WithFix("crm ticket activate " + t.Name)
 		}
 		if len(t.InUse) == 0 {
 			continue
 		}
-		users := decide.TicketUsers(b.state, b.decision, t.Name)
+		users := decide.TicketUsers(b.State, b.Decision, t.Name)
 		if i := slices.IndexFunc(users, func(u decide.TicketUser) bool { return u.Stuck }); i >= 0 {
-			b.warn(TicketInUse, "ticket %s is %s, but %s", t.Name, t.State, users[i].Text)
+			b.Warn(TicketInUse, "ticket %s is %s, but %s", t.Name, t.State, users[i].Text)
 		}
 	}
 }
