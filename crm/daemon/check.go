@@ -120,7 +120,14 @@ func withPrecheck(f finding.Finding, node string) finding.Finding {
 
 // machine returns the checker for a machine with this configuration.
 func (c Config) machine(node string, lookup func(agents.Spec) (agents.Agent, error)) precheck.Machine {
-	return precheck.Machine{Node: node, Agents: lookup, Secret: c.secret, Secrets: c.secretsDir()}
+	return precheck.Machine{Node: node, Agents: lookup, Secret: c.secret, Secrets: c.secretsDir(), Features: featureAnswers}
+}
+
+var featureAnswers = map[precheck.Kind]func(context.Context, precheck.Machine, precheck.Question) precheck.Answer{
+	precheck.AskFirewall: precheck.ExamineFirewall,
+	precheck.AskPorts:    precheck.TakenPorts,
+	precheck.AskJob:      precheck.JobLacks,
+	precheck.AskFile:     precheck.TryFile,
 }
 
 func (c Config) secretsDir() string { return filepath.Join(c.StateDir, "secrets") }

@@ -59,8 +59,7 @@ func (s *Service) precheck(ctx context.Context, c *candidate, set config.Set, de
 		before, jobs, alerts = &policy.Config{}, jobstate.Book{}, func() []config.Alert { return nil }
 	}
 	round := precheck.Changes(st, time.Now(), before, dec.Policy)
-	round.TryServers(before, dec.Policy, s.backend.Cluster().Addresses())
-	round.AskFirewalls(time.Now(), s.backend.Cluster().Addresses())
+	precheck.AskForChange(round, before, s.backend.Cluster().Addresses())
 	round.Compare(config.Disks(before, s.Catalog), config.Disks(dec.Policy, s.Catalog))
 	round.AskForAlerts(alerts, dec.Alerts)
 	round.AskForJobs(jobs, dec.Jobs, dec.Files)

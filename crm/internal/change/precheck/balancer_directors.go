@@ -17,23 +17,43 @@ import (
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
-// Arriving is a round that has a node try a virtual server's checks on the servers that are good now, before it
-// becomes the director. It asks nothing if a server has an address that the cluster moves, or if an
-// address brings routes.
-func Arriving(st *state.State, now time.Time, addresses map[string][]string, resource, node string) *Round {
-	r := newRound(st, now)
-	v := lb.View{State: st, Addresses: addresses, Now: now}
+// Arrival asks a node whether it could become the director of a virtual server.
+type Arrival struct {
+	Round *Round
+	Drops string // the first answer that the node's firewall stops clients, or ""
+
+	trial *serverTrial // nil if the servers are not tried
+}
+
+// Arriving has a node try a virtual server's checks on the servers that are good now, and examine its firewall, because the
+// log may not know of a recent reload yet.
+func Arriving(st *state.State, now time.Time, addresses map[string][]string, resource, node string) *Arrival {
+	a := &Arrival{Round: newRound(st, now), trial: arrivalTrial(lb.View{State: st, Addresses: addresses, Now: now}, resource, node)}
+	if a.trial != nil {
+		a.Round.tryDirector(a.trial)
+	}
+	sites := slices.DeleteFunc(Sites(st, now, addresses)[node], func(s balance.Site) bool { return s.Resource != resource })
+	a.Round.askFirewall(node, sites, func(answer Answer) {
+		if i := slices.IndexFunc(answer.Objections, func(o balance.Objection) bool { return len(o.Stops) > 0 }); i >= 0 {
+			a.Drops = answer.Objections[i].Text
+		}
+	})
+	return a
+}
+
+// arrivalTrial returns nil if there is nothing to try, or if the node may reach the servers only after the move.
+func arrivalTrial(v lb.View, resource, node string) *serverTrial {
+	st := v.State
 	s, ok := lb.Service(state.FindResource(st.Config.Policy, resource))
 	if !ok || len(s.Checks) == 0 {
-		return r
+		return nil
 	}
 	verdicts := v.Verdicts(resource)
 	good := slices.DeleteFunc(slices.Clone(v.Members(s)), func(m balance.Server) bool { return !verdicts[m.Name].Good })
 	if len(good) == 0 || needsAddresses(st.Config.Policy, good) {
-		return r
+		return nil
 	}
-	r.tryDirector(&serverTrial{resource: resource, node: node, service: s, members: good, asked: s.Checks})
-	return r
+	return &serverTrial{resource: resource, node: node, config: st.Config.Policy, service: s, members: good, asked: s.Checks}
 }
 
 // needsAddresses reports whether a node may reach servers only once it has the addresses of a configuration.
@@ -45,14 +65,16 @@ func needsAddresses(c *policy.Config, servers []balance.Server) bool {
 	return routed || slices.ContainsFunc(servers, func(m balance.Server) bool { return own[m.Address.String()] })
 }
 
-// TooFewPass tells of the answers to [Arriving] if every server has failed or the quorum would be lost, and is "" otherwise.
-func (r *Round) TooFewPass() string {
-	for _, t := range r.serverTrials {
-		verdicts, texts := t.verdicts()
-		good, quorum := t.service.Decide(t.members, nil, verdicts).Good, t.service.Quorum
-		if !t.awaitsAddress(r.state.Config.Policy) && (good == 0 || good < quorum && len(t.members) >= quorum) {
-			return strings.Join(texts, "; ")
-		}
+// TooFewPass describes the failed checks if every server has failed or the quorum would be lost, and is "" otherwise.
+func (a *Arrival) TooFewPass() string {
+	t := a.trial
+	if t == nil || t.awaitsAddress(t.config) {
+		return ""
+	}
+	verdicts, texts := t.verdicts()
+	good, quorum := t.service.Decide(t.members, nil, verdicts).Good, t.service.Quorum
+	if losesQuorum := good < quorum && len(t.members) >= quorum; good == 0 || losesQuorum {
+		return strings.Join(texts, "; ")
 	}
 	return ""
 }
@@ -107,15 +129,4 @@ func (t *serverTrial) failedFromBackups(verdicts map[string]balance.Verdict) (ou
 		}
 	}
 	return out
-}
-
-func paramValues(r *policy.Resource, name string) (values []string) {
-	for _, set := range r.Params {
-		for _, p := range set.Pairs {
-			if p.Name == name {
-				values = append(values, p.Value)
-			}
-		}
-	}
-	return values
 }

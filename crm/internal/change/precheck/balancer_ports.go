@@ -41,7 +41,7 @@ type newPorts struct {
 // askForPorts asks the node that has the address of a virtual server about its new ports.
 func (r *Round) askForPorts() {
 	var taken finding.List
-	r.judges = append(r.judges, func() finding.List { return taken })
+	r.judge(func() finding.List { return taken })
 	var inForce []balance.Service
 	holders := map[string][]string{} // resources, by address
 	state.EachResource(r.state.Config.Policy, func(res *policy.Resource) {
@@ -80,8 +80,8 @@ func (r *Round) askForPorts() {
 	})
 }
 
-// takenPorts answers with the ports that programs have.
-func (Machine) takenPorts(_ context.Context, q Question) Answer {
+// TakenPorts answers with the ports that programs have.
+func TakenPorts(_ context.Context, _ Machine, q Question) Answer {
 	var s newPorts
 	_ = json.Unmarshal([]byte(q.Params["ports"]), &s) // then there are none
 	var taken []string
@@ -172,26 +172,18 @@ func (r *Round) AskFirewalls(now time.Time, addresses map[string][]string) {
 		sites = slices.DeleteFunc(sites, func(s balance.Site) bool {
 			return !asked[node][s.Resource] && !(r.after != nil && anywhere[s.Resource] && st.Nodes[node] != nil && st.Nodes[node].Phase == state.PhaseMember)
 		})
-		r.askFirewall(node, sites)
+		r.askFirewall(node, sites, func(a Answer) { r.takeObjections(node, sites[0].Resource, a) })
 	}
 }
 
-func (r *Round) askFirewall(node string, sites []balance.Site) {
+func (r *Round) askFirewall(node string, sites []balance.Site, take func(Answer)) {
 	if text, err := json.Marshal(sites); err == nil && len(sites) > 0 {
-		r.ask(node, AskFirewall.about(sites[0].Resource, "sites", string(text)), func(a Answer) { r.takeObjections(node, sites[0].Resource, a) })
+		r.ask(node, AskFirewall.about(sites[0].Resource, "sites", string(text)), take)
 	}
 }
 
-// AskFirewallOf asks one node about one virtual server. The log may not know yet of a reload just before.
-func (r *Round) AskFirewallOf(node, resource string, addresses map[string][]string) {
-	r.askFirewall(node, slices.DeleteFunc(Sites(r.state, r.now, addresses)[node], func(s balance.Site) bool { return s.Resource != resource }))
-}
-
-// Drops is the first answer that a firewall stops clients, or "".
-func (r *Round) Drops() string { return r.drops }
-
-// firewall answers with the objections to this node's firewall.
-func (Machine) firewall(_ context.Context, q Question) Answer {
+// ExamineFirewall answers with the objections to this node's firewall.
+func ExamineFirewall(_ context.Context, _ Machine, q Question) Answer {
 	var sites []balance.Site
 	_ = json.Unmarshal([]byte(q.Params["sites"]), &sites) // then there are none
 	return Answer{Objections: balance.Firewall(sites)}
@@ -199,9 +191,6 @@ func (Machine) firewall(_ context.Context, q Question) Answer {
 
 func (r *Round) takeObjections(node, resource string, a Answer) {
 	for _, o := range a.Objections {
-		if len(o.Stops) > 0 && r.drops == "" {
-			r.drops = o.Text
-		}
 		f, said := finding.Finding{Resource: resource}, Answer{Finding: a.Finding, Reason: o.Text}
 		if len(o.Resources) > 0 {
 			f.Resource = o.Resources[0]

@@ -64,11 +64,12 @@ func TestAVirtualServerTakesNoPortUnnoticed(t *testing.T) {
 			st.Nodes["n1"].History[res.ID] = &state.ResourceHistory{Records: map[string]policy.OpRecord{"last_0": {Operation: policy.TaskStart, Status: policy.OpDone}}}
 		}
 		r := Changes(st, time.Now(), st.Config.Policy, &policy.Config{Resources: c.after})
+		AskForChange(r, st.Config.Policy, nil)
 		answers := make([]Answer, len(r.Questions["n1"]))
 		for i, q := range r.Questions["n1"] {
 			if q.Kind() == AskPorts {
 				q.Params["ports"] = strings.ReplaceAll(q.Params["ports"], "192.0.2.100", "127.0.0.2") // no virtual address is on loopback
-				answers[i] = Machine{}.answer(t.Context(), q)
+				answers[i] = TakenPorts(t.Context(), Machine{}, q)
 			}
 		}
 		r.Take("n1", answers)

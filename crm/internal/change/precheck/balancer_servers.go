@@ -29,6 +29,7 @@ type serverTrial struct {
 	resource, node string
 	at             policy.Pos // of what has changed
 	config         *policy.Config
+	own            map[string]bool // the addresses of the nodes and resources
 	service        balance.Service
 	members        []balance.Server
 	serves         bool                      // it has a server for new connections now
@@ -38,21 +39,26 @@ type serverTrial struct {
 	backups        map[string][]check.Answer // the same from the other nodes that may run it
 }
 
-// TryServers asks the directors about virtual servers whose checks or servers differ between two
-// configurations. addresses are those of the nodes, for servers that are the nodes of a clone; without
-// them such virtual servers are left for a later call. Those that are being asked about already are passed over.
-func (r *Round) TryServers(before, after *policy.Config, addresses map[string][]string) {
+// AskForChange adds the questions about the virtual servers that differ from those of before. addresses are those of the nodes.
+func AskForChange(r *Round, before *policy.Config, addresses map[string][]string) {
+	r.tryServers(before, r.after, addresses)
+	r.askForPorts()
+	r.AskFirewalls(r.now, addresses)
+}
+
+// tryServers asks the directors about virtual servers whose checks or servers differ between two configurations.
+func (r *Round) tryServers(before, after *policy.Config, addresses map[string][]string) {
 	v := lb.View{State: r.state, Addresses: addresses, Now: r.now}
-	r.own = ownAddresses(after, addresses)
+	own := ownAddresses(after, addresses)
 	state.EachResource(after, func(res *policy.Resource) {
 		s, ok := lb.Service(res)
 		if ok {
 			r.trySorry(v.Director(res.ID), s, state.FindResource(before, res.ID), res)
 		}
-		if !ok || len(s.Checks) == 0 || slices.ContainsFunc(r.serverTrials, func(t *serverTrial) bool { return t.resource == res.ID }) {
+		if !ok || len(s.Checks) == 0 {
 			return
 		}
-		t := &serverTrial{resource: res.ID, node: v.Director(res.ID), config: after, service: s, members: v.Members(s)}
+		t := &serverTrial{resource: res.ID, node: v.Director(res.ID), config: after, own: own, service: s, members: v.Members(s)}
 		old, runs := lb.Service(state.FindResource(before, res.ID))
 		targets, checks := targetsOf(s, t.members), check.Text(s.Checks...)
 		moved := !maps.Equal(setOf(targets), setOf(targetsOf(old, v.Members(old))))
@@ -61,8 +67,6 @@ func (r *Round) TryServers(before, after *policy.Config, addresses map[string][]
 		})
 		switch {
 		case t.node == "" || len(targets) == 0:
-			return
-		case addresses == nil && (s.Clone != "" || old.Clone != ""):
 			return
 		case checks != check.Text(old.Checks...):
 			t.at = placeOf(res, "checks")
@@ -88,7 +92,7 @@ func (r *Round) TryServers(before, after *policy.Config, addresses map[string][]
 }
 
 func (r *Round) tryDirector(t *serverTrial) {
-	r.serverTrials, r.judges = append(r.serverTrials, t), append(r.judges, func() finding.List { return r.failedServers(t) })
+	r.judge(func() finding.List { return r.failedServers(t) })
 	r.ask(t.node, t.question(), func(a Answer) { t.answers = a.Checks })
 }
 
@@ -149,7 +153,7 @@ func (r *Round) mayMend(c *Case, t *serverTrial) bool {
 	}
 	ip, isAddress := addressIn(c.Params["ip"])
 	if !isAddress {
-		return t.service.Clone != "" || slices.ContainsFunc(t.members, func(m balance.Server) bool { return r.own[m.Address.String()] })
+		return t.service.Clone != "" || slices.ContainsFunc(t.members, func(m balance.Server) bool { return t.own[m.Address.String()] })
 	}
 	own := netip.MustParseAddr(ip) // addressIn has read it
 	network, err := netip.ParsePrefix(c.Params["ip"])
@@ -227,11 +231,11 @@ func (r *Round) trySorry(director string, s balance.Service, before, after *poli
 	if director == "" || s.Sorry == nil || s.Method != "nat" || slices.ContainsFunc(s.Listen, func(l balance.Listen) bool { return l.Protocol != "tcp" }) {
 		return
 	}
-	if r.sorryAsked[after.ID] || lb.Params(before)["sorry"] == lb.Params(after)["sorry"] {
+	if lb.Params(before)["sorry"] == lb.Params(after)["sorry"] {
 		return
 	}
 	q := Trial(after.ID, string(check.TCP), s.Target(*s.Sorry))
-	r.sorryAsked[after.ID], q.aside = true, true
+	q.aside = true
 	r.try(director, q, func(a check.Answer) finding.Finding {
 		text := a.String() + "; the sorry (fallback) server of " + after.ID + " could not serve clients"
 		return finding.Finding{Code: ServersFail, Level: finding.Warn, Resource: after.ID, At: placeOf(after, "sorry"), Text: text}

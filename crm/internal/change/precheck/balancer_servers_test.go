@@ -2,12 +2,7 @@ package precheck
 
 import (
 	"maps"
-	"net"
-	"net/http"
-	"net/http/httptest"
-	"slices"
 	"strings"
-	"sync/atomic"
 	"testing"
 	"time"
 
@@ -15,6 +10,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/finding"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/internal/check"
+	"github.com/holdfast-ha/holdfast/internal/lists"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -69,7 +65,7 @@ func TestChangedVirtualServersAreTried(t *testing.T) {
 		}
 		st.Verdicts = map[string]map[string]state.Verdict{"lb": {"a": {Good: !c.ill}, "b": {Good: !c.ill}}}
 		r := Changes(st, time.Now(), config(nil), config(c.changes))
-		r.TryServers(config(nil), config(c.changes), map[string][]string{"n1": {"10.0.1.9:7000"}})
+		AskForChange(r, config(nil), map[string][]string{"n1": {"10.0.1.9:7000"}})
 		got, answers := "", make([]Answer, len(r.Questions["n1"]))
 		for i, q := range r.Questions["n1"] {
 			for target := range strings.FieldsSeq(q.Params["targets"]) {
@@ -120,36 +116,13 @@ func TestANewDirectorTriesTheGoodServers(t *testing.T) {
 		}}
 		st.Verdicts = map[string]map[string]state.Verdict{"lb": {"a": {Good: true}, "b": {Good: true}, "down": {}}}
 		r := Arriving(st, time.Now(), map[string][]string{"n1": {"10.0.1.9:7000"}}, "lb", "n2")
-		if asked := r.Questions["n2"]; (asked != nil) != (c.answers != nil) || asked != nil && asked[0].Params["targets"] != "10.0.1.1:80 "+c.second+":80" {
+		if asked := lists.Filter(r.Round.Questions["n2"], func(q Question) bool { return q.Kind() == AskTrial }); (asked != nil) != (c.answers != nil) || asked != nil && asked[0].Params["targets"] != "10.0.1.1:80 "+c.second+":80" {
 			t.Fatalf("%s: %+v", name, asked)
 		} else if asked != nil {
-			r.Take("n2", []Answer{{Checks: c.answers}})
+			r.Round.Take("n2", []Answer{{Checks: c.answers}})
 		}
 		if got := r.TooFewPass(); (got != "") != c.refused {
 			t.Errorf("%s: %q", name, got)
-		}
-	}
-}
-
-func TestTrialsDoNotWaitForEachOther(t *testing.T) {
-	const trials = 3 * atOnce
-	var come atomic.Int32
-	all := make(chan struct{})
-	server := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
-		if come.Add(1) == trials {
-			close(all)
-		}
-		select {
-		case <-all:
-		case <-r.Context().Done():
-		}
-	}))
-	defer server.Close()
-	at := server.Listener.Addr().(*net.TCPAddr)
-	q := Trial("lb", "http timeout=20s", check.Target{Host: at.IP.String(), Port: at.Port})
-	for _, a := range (Machine{}).Answer(t.Context(), slices.Repeat([]Question{q}, trials)) {
-		if len(a.Checks) != 1 || !a.Checks[0].OK {
-			t.Fatalf("%+v", a)
 		}
 	}
 }

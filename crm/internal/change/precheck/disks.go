@@ -110,7 +110,7 @@ func (r *Round) Compare(before, after []config.Disk) {
 	if len(names) < 2 || !slices.Contains(found.fresh, true) {
 		return
 	}
-	r.judges = append(r.judges, found.findings)
+	r.judge(found.findings)
 	for node := range nodes {
 		q := AskDevices.about("disks")
 		q.Params, q.take = names, func(a Answer) { found.numbers[node] = a.Devices }

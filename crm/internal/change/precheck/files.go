@@ -1,12 +1,10 @@
 package precheck
 
 import (
-	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
-	"maps"
 	"path/filepath"
 	"reflect"
 	"slices"
@@ -61,7 +59,7 @@ func (r *Round) AskForFiles(before []file.Spec, after []config.File, addresses m
 	for _, f := range before {
 		if !slices.ContainsFunc(after, func(o config.File) bool { return o.Path == f.Path }) {
 			stays := finding.New(FileStays, finding.Warn, "%s stays on the nodes unchanged; any file that it replaced is saved as /var/lib/holdfast/replaced%[1]s", f.Path)
-			r.judges = append(r.judges, func() finding.List { return finding.List{stays} })
+			r.judge(func() finding.List { return finding.List{stays} })
 		}
 	}
 	if len(after) == 0 {
@@ -89,7 +87,7 @@ func (r *Round) AskForFiles(before []file.Spec, after []config.File, addresses m
 		if len(answers[f.Path]) == 0 {
 			continue
 		}
-		r.judges = append(r.judges, func() finding.List { return judgeFile(f, answers[f.Path]) })
+		r.judge(func() finding.List { return judgeFile(f, answers[f.Path]) })
 		for _, resource := range f.On {
 			for part := range state.Descendants(state.FindResource(r.after, resource)) {
 				r.awaited[part] = true
@@ -124,22 +122,6 @@ func (r *Round) askTogether(node string, trials []fileTrial, take func(path stri
 
 func (t fileTrial) specs() []file.Spec { return append([]file.Spec{t.Spec}, t.More...) }
 
-// beforeFiles weighs what nodes have said of a resource whose files are not in place yet. A lack is only a warning then,
-// and a remark is left out: if it still holds afterwards, the status has it.
-func (r *Round) beforeFiles(found finding.List) (out finding.List) {
-	for _, f := range found {
-		switch {
-		case !r.awaited[f.Resource]:
-		case f.Code == AgentRemark:
-			continue
-		case f.Level == finding.NeedsForce && slices.Contains([]finding.Code{ValidationFailed, AgentNotOnNode, CheckProgramMissing}, f.Code):
-			f.Level, f.Text = finding.Warn, f.Text+"; the new managed files may fix this"
-		}
-		out = append(out, f)
-	}
-	return out
-}
-
 func (t fileTrial) question() Question {
 	text, _ := json.Marshal(t) // it has only strings and numbers
 	q := AskFile.about(t.Spec.Path, "trial", string(text))
@@ -165,8 +147,8 @@ func judgeFile(f config.File, answers map[string]Answer) finding.List {
 	return out
 }
 
-// tryFile answers with why the node cannot take a file.
-func (m Machine) tryFile(ctx context.Context, q Question) Answer {
+// TryFile answers with why the node cannot take a file.
+func TryFile(ctx context.Context, m Machine, q Question) Answer {
 	var t fileTrial
 	params, _, missing := m.reveal(q.Params)
 	if err := json.Unmarshal([]byte(params["trial"]), &t); err != nil {
@@ -208,18 +190,4 @@ func (t fileTrial) answer(ctx context.Context, here delivery.Node, result delive
 		return Answer{Finding: FileReplaced, Reason: reason}
 	}
 	return Answer{}
-}
-
-// Suppose lets the nodes check with the secret values of a commit, and with a placeholder for those it will generate.
-func (r *Round) Suppose(generated []string, values map[string][]byte) {
-	for _, questions := range r.Questions {
-		for i, q := range questions {
-			for name, value := range q.Params {
-				if _, secret, isRef := secretref.Parse(value); isRef && (slices.Contains(generated, secret) || values[secret] != nil) {
-					questions[i].Params = maps.Clone(questions[i].Params) // the configuration shares them
-					questions[i].Params[name] = secretref.Text(cmp.Or(string(values[secret]), "NOTYETMADEUP"))
-				}
-			}
-		}
-	}
 }

@@ -58,8 +58,8 @@ func (r *Round) AskForJobs(before jobstate.Book, after []config.Job, files []con
 	}
 }
 
-// jobLacks answers with what a job would miss.
-func (m Machine) jobLacks(_ context.Context, q Question) Answer {
+// JobLacks answers with what a job would miss.
+func JobLacks(_ context.Context, m Machine, q Question) Answer {
 	params, _, missing := m.reveal(q.Params)
 	a := Answer{Missing: missing}
 	if _, _, err := program.Account(params["user"]); err != nil {

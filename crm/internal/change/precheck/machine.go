@@ -32,6 +32,9 @@ type Machine struct {
 	// Sensitive returns the values among some parameters that must stand in no answer. It may be nil.
 	Sensitive func(params map[string]string) []string
 
+	// Features answers the kinds of questions that the features' own packages ask.
+	Features map[Kind]func(context.Context, Machine, Question) Answer
+
 	hurried    bool // there are very many questions
 	keepalived keepalivedHolds
 }
@@ -59,6 +62,9 @@ func (m Machine) Answer(ctx context.Context, questions []Question) []Answer {
 }
 
 func (m Machine) answer(ctx context.Context, q Question) Answer {
+	if answer := m.Features[q.Kind()]; answer != nil {
+		return answer(ctx, m, q)
+	}
 	return kinds[q.Kind()].answer(m, ctx, q)
 }
 

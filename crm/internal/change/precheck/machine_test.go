@@ -3,9 +3,14 @@ package precheck
 import (
 	"context"
 	"errors"
+	"net"
+	"net/http"
+	"net/http/httptest"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -14,6 +19,7 @@ import (
 	"github.com/holdfast-ha/holdfast/agents"
 	"github.com/holdfast-ha/holdfast/agents/ocf"
 	"github.com/holdfast-ha/holdfast/crm/internal/access/secretref"
+	"github.com/holdfast-ha/holdfast/internal/check"
 )
 
 // talkative is an agent that repeats its password, and has its own idea of each level.
@@ -96,5 +102,28 @@ func TestWhatAMachineSays(t *testing.T) {
 	cancel()
 	if late := machine(t).Answer(ended, []Question{ask("plain")}); late[0].Status != agents.Cancelled {
 		t.Errorf("without time: %+v", late[0])
+	}
+}
+
+func TestTrialsDoNotWaitForEachOther(t *testing.T) {
+	const trials = 3 * atOnce
+	var come atomic.Int32
+	all := make(chan struct{})
+	server := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
+		if come.Add(1) == trials {
+			close(all)
+		}
+		select {
+		case <-all:
+		case <-r.Context().Done():
+		}
+	}))
+	defer server.Close()
+	at := server.Listener.Addr().(*net.TCPAddr)
+	q := Trial("lb", "http timeout=20s", check.Target{Host: at.IP.String(), Port: at.Port})
+	for _, a := range (Machine{}).Answer(t.Context(), slices.Repeat([]Question{q}, trials)) {
+		if len(a.Checks) != 1 || !a.Checks[0].OK {
+			t.Fatalf("%+v", a)
+		}
 	}
 }

@@ -197,3 +197,15 @@ func lacksHardware(agent agents.Spec, params map[string]string) (a Answer, found
 	}
 	return Answer{}, false
 }
+
+// paramValues returns the values of a parameter in all sets of a resource.
+func paramValues(r *policy.Resource, name string) (values []string) {
+	for _, set := range r.Params {
+		for _, p := range set.Pairs {
+			if p.Name == name {
+				values = append(values, p.Value)
+			}
+		}
+	}
+	return values
+}

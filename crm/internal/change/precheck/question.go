@@ -132,7 +132,8 @@ const (
 	AskDaemonPort                // does a program listen on a port that the daemon is to open?
 )
 
-// kinds says how each kind travels, how a node answers it, and the code of a bad answer.
+// kinds says how each kind travels, how a node answers it, and the code of a bad answer. The kinds without an answer
+// belong to features, and are answered by [Machine.Features].
 //
 // Invariant: a question has the same JSON as in the releases, which refuse unknown fields. So the kind travels in
 // place of the agent. A member that does not know a kind answers that it has no such agent, and that is ignored.
@@ -150,11 +151,11 @@ var kinds = [...]struct {
 	AskAlert:         {agents.Spec{Class: "alert", Type: "needs"}, Machine.alertNeeds, AlertUndeliverable},
 	AskWatchdog:      {agents.Spec{Class: "watchdog", Type: "device"}, Machine.watchdog, fault.NoWatchdog},
 	AskCatchUp:       {agents.Spec{Class: "replica", Type: "catch-up"}, Machine.catchUp, ""}, // the caller judges it
-	AskFirewall:      {agents.Spec{Class: "check", Type: "firewall"}, Machine.firewall, fault.Balancing},
-	AskPorts:         {agents.Spec{Class: "check", Type: "ports"}, Machine.takenPorts, PortInUse},
+	AskFirewall:      {agents.Spec{Class: "check", Type: "firewall"}, nil, fault.Balancing},
+	AskPorts:         {agents.Spec{Class: "check", Type: "ports"}, nil, PortInUse},
 	AskUnfinished:    {agents.Spec{Class: "primary", Type: "unfinished"}, Machine.unfinished, ""}, // the caller judges it
-	AskJob:           {agents.Spec{Class: "job", Type: "needs"}, Machine.jobLacks, JobUnstartable},
-	AskFile:          {agents.Spec{Class: "file", Type: "stage"}, Machine.tryFile, fault.FileNotPlaced},
+	AskJob:           {agents.Spec{Class: "job", Type: "needs"}, nil, JobUnstartable},
+	AskFile:          {agents.Spec{Class: "file", Type: "stage"}, nil, fault.FileNotPlaced},
 	AskDaemonPort:    {agents.Spec{Class: "daemon", Type: "port"}, Machine.daemonPort, PortInUse},
 }
 

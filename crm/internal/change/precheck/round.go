@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/agents"
+	"github.com/holdfast-ha/holdfast/crm/internal/access/secretref"
 	"github.com/holdfast-ha/holdfast/crm/internal/finding"
 	"github.com/holdfast-ha/holdfast/crm/internal/jobs/jobstate"
 	"github.com/holdfast-ha/holdfast/crm/internal/language/static"
@@ -33,19 +34,16 @@ type Round struct {
 	after  *policy.Config // of a change
 	now    time.Time
 
-	judges       []func() finding.List // of the questions other than validations, called once the answers are in
-	remarks      remarks
-	serverTrials []*serverTrial
-	sorryAsked   map[string]bool // by virtual server
-	own          map[string]bool // the addresses of nodes and resources
-	drops        string
-	awaited      map[string]bool // the resources for which the change brings a file
+	judges  []func() finding.List // of the questions other than validations, called once the answers are in
+	remarks remarks
+	awaited map[string]bool // the resources for which the change brings a file
 }
 
+// newRound returns a round without questions.
 func newRound(st *state.State, now time.Time) *Round {
 	return &Round{
 		Questions: map[string][]Question{}, cases: map[string]*Case{}, places: map[string][]string{}, state: st, now: now,
-		remarks: remarks{}, sorryAsked: map[string]bool{}, awaited: map[string]bool{},
+		remarks: remarks{}, awaited: map[string]bool{},
 	}
 }
 
@@ -113,9 +111,7 @@ func Changes(st *state.State, now time.Time, before, after *policy.Config) *Roun
 		}
 	}
 	r.tryNewChecks(before, after)
-	r.TryServers(before, after, nil)
 	r.askForChecks(before, after)
-	r.askForPorts()
 	r.askForActiveUnits(after)
 	r.askForStopTimes(before, after)
 	r.tryTrackedScripts(before, after, func(resource, node string) map[string]string { return known[place{resource, node}].params })
@@ -198,6 +194,9 @@ func (r *Round) ask(node string, q Question, take func(Answer)) {
 	q.take = take
 	r.Questions[node] = append(r.Questions[node], q)
 }
+
+// judge adds a function that turns answers into findings. It is called when the answers are in.
+func (r *Round) judge(findings func() finding.List) { r.judges = append(r.judges, findings) }
 
 // members are the nodes that can be asked, whether or not they may run a resource now.
 func (r *Round) members() []string {
@@ -299,4 +298,34 @@ func (rs remarks) findings() (out finding.List) {
 		out = append(out, on(rs[f], f))
 	}
 	return out
+}
+
+// beforeFiles weighs what nodes have said of a resource whose files are not in place yet. A lack is only a warning then,
+// and a remark is left out: if it still holds afterwards, the status has it.
+func (r *Round) beforeFiles(found finding.List) (out finding.List) {
+	for _, f := range found {
+		switch {
+		case !r.awaited[f.Resource]:
+		case f.Code == AgentRemark:
+			continue
+		case f.Level == finding.NeedsForce && slices.Contains([]finding.Code{ValidationFailed, AgentNotOnNode, CheckProgramMissing}, f.Code):
+			f.Level, f.Text = finding.Warn, f.Text+"; the new managed files may fix this"
+		}
+		out = append(out, f)
+	}
+	return out
+}
+
+// Suppose lets the nodes check with the secret values of a commit, and with a placeholder for those it will generate.
+func (r *Round) Suppose(generated []string, values map[string][]byte) {
+	for _, questions := range r.Questions {
+		for i, q := range questions {
+			for name, value := range q.Params {
+				if _, secret, isRef := secretref.Parse(value); isRef && (slices.Contains(generated, secret) || values[secret] != nil) {
+					questions[i].Params = maps.Clone(questions[i].Params) // the configuration shares them
+					questions[i].Params[name] = secretref.Text(cmp.Or(string(values[secret]), "NOTYETMADEUP"))
+				}
+			}
+		}
+	}
 }

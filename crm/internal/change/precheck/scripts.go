@@ -97,7 +97,7 @@ func (r *Round) tryTrackedScripts(before, after *policy.Config, known func(resou
 				})
 			}
 		}
-		r.judges = append(r.judges, func() finding.List { return r.failedScript(t) })
+		r.judge(func() finding.List { return r.failedScript(t) })
 	}
 }
 

@@ -108,7 +108,7 @@ func (r *Round) tryNewChecks(before, after *policy.Config) {
 func (r *Round) try(node string, q Question, failed func(check.Answer) finding.Finding) {
 	var answers []check.Answer
 	r.ask(node, q, func(a Answer) { answers = a.Checks })
-	r.judges = append(r.judges, func() finding.List {
+	r.judge(func() finding.List {
 		if len(answers) != 1 || answers[0].OK {
 			return nil
 		}

@@ -106,7 +106,7 @@ func (r *Round) askForActiveUnits(after *policy.Config) {
 	const warning = " is active on all of these nodes, and would be stopped everywhere first; to keep %s running, stop the unit on the nodes that should not run it"
 	active, requires := remarks{}, static.InheritedMeta(after, "requires")
 	deviceless := decide.FencingEnabled(after) && !static.HasFenceDevice(after)
-	r.judges = append(r.judges, func() finding.List { // a unit on one node is adopted, unless it waits for a resource that cannot start
+	r.judge(func() finding.List { // a unit on one node is adopted, unless it waits for a resource that cannot start
 		return slices.DeleteFunc(active.findings(), func(f finding.Finding) bool {
 			return f.Node != "" && (f.Level == finding.Warn || r.cases[f.Resource].Alone)
 		})
@@ -158,7 +158,7 @@ func activeIn(dir string, q Question) Answer {
 // askForStopTimes asks about the units that are new, or whose stop timeout changes.
 func (r *Round) askForStopTimes(before, after *policy.Config) {
 	slow, enough := remarks{}, map[string]bool{} // enough: the resource's timeout suits some node
-	r.judges = append(r.judges, func() finding.List {
+	r.judge(func() finding.List {
 		return slices.DeleteFunc(slow.findings(), func(f finding.Finding) bool { return !enough[f.Resource] })
 	})
 	ruledOut := sync.OnceValue(func() func(resource, node string) bool {

@@ -54,13 +54,12 @@ func whyUnfit(c *guard.Case, st *state.State, at lookup.Arrival) string {
 	if why := dropsClients(st, at.Resource, at.Node); why != "" {
 		return ": " + why
 	}
-	round := precheck.Arriving(st, c.Now, c.Cluster.Addresses(), at.Resource, at.Node)
-	round.AskFirewallOf(at.Node, at.Resource, c.Cluster.Addresses())
-	c.Answers.Put(round, inquiry.LongLimit)
-	if why := round.Drops(); why != "" {
-		return ": " + why
+	arrival := precheck.Arriving(st, c.Now, c.Cluster.Addresses(), at.Resource, at.Node)
+	c.Answers.Put(arrival.Round, inquiry.LongLimit)
+	if arrival.Drops != "" {
+		return ": " + arrival.Drops
 	}
-	if why := round.TooFewPass(); why != "" {
+	if why := arrival.TooFewPass(); why != "" {
 		return ", which reaches too few healthy servers: " + inquiry.Discreet(st, why)
 	}
 	return ""
