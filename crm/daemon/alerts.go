@@ -5,17 +5,21 @@ import (
 
 	"github.com/holdfast-ha/holdfast/crm/alert"
 	"github.com/holdfast-ha/holdfast/crm/api"
+	"github.com/holdfast-ha/holdfast/crm/internal/node/local"
 	"github.com/holdfast-ha/holdfast/crm/internal/observe/dispatch"
+	"github.com/holdfast-ha/holdfast/crm/internal/observe/history"
 	"github.com/holdfast-ha/holdfast/crm/internal/observe/trace"
 	"github.com/holdfast-ha/holdfast/crm/state"
 )
 
 // alertService sends alerts to their recipients.
 type alertService struct {
-	localNode
+	local.Node
+	news             *alert.Queue
+	past             *history.Store
 	version          string
 	secret           secretReader
-	proposeWithRetry proposeFunc
+	proposeWithRetry local.ProposeFunc
 	newTeller        func() *api.Teller
 
 	lostAlerts dispatch.Losses
@@ -26,12 +30,12 @@ func (s *alertService) run(ctx context.Context) { s.dispatcher().Run(ctx) }
 
 func (s *alertService) dispatcher() dispatch.Dispatcher {
 	return dispatch.Dispatcher{
-		State: s.machine.State, Changed: s.machine.entries.wait, Leading: func() bool { return s.view().Leading },
+		State: s.Machine.State, Changed: s.Machine.Applied, Leading: func() bool { return s.View().Leading },
 		Alerts: api.Alerts, Sender: s.sender, Told: s.newTeller().Told,
 		Note: func(ctx context.Context, a *state.Alerted) error {
-			return s.proposeWithRetry(ctx, state.Command{By: s.name, Alerted: a})
+			return s.proposeWithRetry(ctx, state.Command{By: s.Name, Alerted: a})
 		},
-		News: &s.machine.news, Past: s.machine.past, Log: s.log, Lost: &s.lostAlerts,
+		News: s.news, Past: s.past, Log: s.Log, Lost: &s.lostAlerts,
 	}
 }
 
@@ -49,8 +53,8 @@ func (d *Daemon) TestAlerts(ctx context.Context, name string) []api.AlertTest {
 }
 
 func (s *alertService) sender() (alert.Sender, trace.Origin) {
-	view := s.view()
+	view := s.View()
 	number := func(node string) uint64 { return uint64(view.Named(node).ID) }
-	return alert.Sender{Cluster: view.ClusterName, Node: s.name, Version: s.version, Number: number, Secret: s.secret},
-		trace.Origin{Cluster: view.ClusterName, ClusterID: view.ClusterID, Node: s.name, Version: s.version}
+	return alert.Sender{Cluster: view.ClusterName, Node: s.Name, Version: s.version, Number: number, Secret: s.secret},
+		trace.Origin{Cluster: view.ClusterName, ClusterID: view.ClusterID, Node: s.Name, Version: s.version}
 }

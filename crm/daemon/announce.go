@@ -8,6 +8,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/agents"
 	"github.com/holdfast-ha/holdfast/agents/vip"
+	"github.com/holdfast-ha/holdfast/crm/internal/node/local"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/membership"
 	"github.com/holdfast-ha/holdfast/membership/core"
@@ -16,7 +17,7 @@ import (
 
 // addressService announces virtual IP addresses when neighbours may have stale entries for them.
 type addressService struct {
-	localNode
+	local.Node
 	member *membership.Member
 	vip    *vip.Agent
 }
@@ -51,14 +52,14 @@ func (s *addressService) announceAfterSplits(ctx context.Context) {
 // announceAfterDoubts announces the addresses again when the cluster knows once more that one of them is
 // only here. Whoever moves an address by hand, or has it on a second node, tells no neighbour of its end there.
 func (s *addressService) announceAfterDoubts(ctx context.Context) {
-	if s.machine.await(ctx, s.joinedIn) != nil {
+	if s.Machine.Await(ctx, s.JoinedIn) != nil {
 		return
 	}
 	var doubted doubtedAddresses
 	for {
-		changed := s.machine.changes.wait()
+		changed := s.Machine.Changed()
 		began := time.Now()
-		ended := doubted.settle(s.machine.State(), s.name)
+		ended := doubted.settle(s.Machine.State(), s.Name)
 		took := time.Since(began)
 		if ended {
 			s.announce(ctx)
@@ -77,7 +78,7 @@ func (s *addressService) announceAfterDoubts(ctx context.Context) {
 
 func (s *addressService) announce(ctx context.Context) {
 	if err := s.vip.Announce(ctx); err != nil {
-		s.log.Warn("cannot announce this node's virtual IP addresses to the network again", "error", err)
+		s.Log.Warn("cannot announce this node's virtual IP addresses to the network again", "error", err)
 	}
 }
 

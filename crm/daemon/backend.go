@@ -40,7 +40,7 @@ func (d *Daemon) Sync(ctx context.Context) error {
 }
 
 // Changed is closed at the next change of the state or the view.
-func (d *Daemon) Changed() <-chan struct{} { return d.machine.changes.wait() }
+func (d *Daemon) Changed() <-chan struct{} { return d.machine.Changed() }
 
 // Decision is the decision on the state as applied here, with the pauses that this
 // node's controller knows of.

@@ -8,6 +8,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/agents/balance"
 	"github.com/holdfast-ha/holdfast/crm/internal/fault"
+	"github.com/holdfast-ha/holdfast/crm/internal/node/local"
 	"github.com/holdfast-ha/holdfast/crm/internal/service/lb"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/internal/trait"
@@ -16,17 +17,17 @@ import (
 
 // balancingService connects the virtual server agent to the cluster and reports its faults.
 type balancingService struct {
-	localNode
+	local.Node
 	balance       *balance.Agent
 	firewall      *firewallService
-	proposeOnce   proposeFunc
+	proposeOnce   local.ProposeFunc
 	publishFaults func(context.Context)
 }
 
 // join hands the cluster to the agent of virtual servers once this daemon is a member.
 // Before that the log is being replayed, and old verdicts must not change where packets go.
 func (s *balancingService) join(ctx context.Context) {
-	if s.machine.await(ctx, s.joinedIn) == nil {
+	if s.Machine.Await(ctx, s.JoinedIn) == nil {
 		s.balance.Join(balancedCluster{s})
 	}
 }
@@ -34,7 +35,7 @@ func (s *balancingService) join(ctx context.Context) {
 // Directed asks the director of a virtual server, which may be this node, for its servers.
 func (d *Daemon) Directed(ctx context.Context, node, resource string, index uint64) (*balance.Status, error) {
 	if node == d.name {
-		if err := d.machine.await(ctx, func(s *state.State) bool { return s.Index >= index && d.local().joinedIn(s) }); err != nil {
+		if err := d.machine.Await(ctx, func(s *state.State) bool { return s.Index >= index && d.local().JoinedIn(s) }); err != nil {
 			return nil, err
 		}
 		status, err := d.agents.balance.Status(ctx, resource)
@@ -87,8 +88,8 @@ func (s *balancingService) faults() (out fault.List) {
 // publish brings changes of those faults to the log before the result of a virtual server's monitor. A preferred
 // node takes its resources back as soon as its probes are in, and people act on what a monitor tells.
 func (s *balancingService) publish(ctx context.Context, r state.Result) {
-	st := s.machine.State()
-	me, task := st.Nodes[s.name], r.Record.Operation
+	st := s.Machine.State()
+	me, task := st.Nodes[s.Name], r.Record.Operation
 	if op := st.Pending[r.Op]; op != nil { // the answer to an order, such as a probe, does not name its task
 		if task = op.Action.Task; !trait.Balancer.Has(op.Class, op.Type) {
 			return // which spares a search among all resources
@@ -106,13 +107,13 @@ func (s *balancingService) publish(ctx context.Context, r state.Result) {
 type balancedCluster struct{ *balancingService }
 
 func (c balancedCluster) balancers() lb.View {
-	return lb.View{State: c.machine.State(), Now: time.Now()}
+	return lb.View{State: c.Machine.State(), Now: time.Now()}
 }
 
 // Instances implements balance.Cluster.
 func (c balancedCluster) Instances(clone string) []balance.Server {
 	v := c.balancers()
-	v.Addresses = c.memberAddresses()
+	v.Addresses = c.MemberAddresses()
 	return v.Instances(clone)
 }
 
@@ -128,15 +129,15 @@ func (c balancedCluster) Verdicts(resource string) map[string]balance.Verdict {
 
 // RunsElsewhere implements balance.Cluster.
 func (c balancedCluster) RunsElsewhere(resource string) bool {
-	return c.machine.State().RunsElsewhere(resource, c.name)
+	return c.Machine.State().RunsElsewhere(resource, c.Name)
 }
 
 // Changed implements balance.Cluster.
-func (c balancedCluster) Changed() <-chan struct{} { return c.machine.changes.wait() }
+func (c balancedCluster) Changed() <-chan struct{} { return c.Machine.Changed() }
 
 // Record implements balance.Cluster.
 func (c balancedCluster) Record(ctx context.Context, resource string, all map[string]balance.Verdict) error {
-	set := &state.SetVerdicts{Resource: resource, Node: c.name, Verdicts: map[string]state.Verdict{}}
+	set := &state.SetVerdicts{Resource: resource, Node: c.Name, Verdicts: map[string]state.Verdict{}}
 	for name, v := range all {
 		set.Verdicts[name] = state.Verdict(v)
 	}

@@ -11,6 +11,7 @@ import (
 	"github.com/holdfast-ha/holdfast/agents"
 	"github.com/holdfast-ha/holdfast/crm/control"
 	"github.com/holdfast-ha/holdfast/crm/executor"
+	"github.com/holdfast-ha/holdfast/crm/internal/node/local"
 	"github.com/holdfast-ha/holdfast/internal/lists"
 	"github.com/holdfast-ha/holdfast/policy"
 )
@@ -20,7 +21,7 @@ const stopCopyLimit = 2 * time.Minute
 
 // commandGuard protects the resources from the command of a roll or a file, which may restart or start any unit.
 type commandGuard struct {
-	localNode
+	local.Node
 	scans    *scanService
 	exec     func() *executor.Executor
 	decision func(time.Time) (*control.Decision, error)
@@ -31,11 +32,11 @@ type commandGuard struct {
 //
 // Invariant: only a unit that was seen stopped before the command is stopped. An older copy may be an operator's.
 func (g commandGuard) begin(ctx context.Context) (finish func() error) {
-	in := g.machine.State().Allowed(time.Now())
+	in := g.Machine.State().Allowed(time.Now())
 	var stopped []policy.Action
 	if in.Config != nil {
-		stopped = lists.Filter(forbidden(in, g.name, nil), func(a policy.Action) bool {
-			if a.Class != "systemd" || !countsAsStopped(g.machine.State(), a.Resource, g.name) {
+		stopped = lists.Filter(forbidden(in, g.Name, nil), func(a policy.Action) bool {
+			if a.Class != "systemd" || !countsAsStopped(g.Machine.State(), a.Resource, g.Name) {
 				return false
 			}
 			r, err := g.scans.probeAside(ctx, &a)
@@ -64,10 +65,10 @@ func (g commandGuard) begin(ctx context.Context) (finish func() error) {
 func (g commandGuard) stopCopy(ctx context.Context, a *policy.Action) error {
 	r, err := g.scans.probeAside(ctx, a)
 	running := err == nil && r.Status == agents.Done && r.Code.Healthy() == agents.OK
-	if !running || !countsAsStopped(g.machine.State(), a.Resource, g.name) || !g.manages(a.Resource) {
+	if !running || !countsAsStopped(g.Machine.State(), a.Resource, g.Name) || !g.manages(a.Resource) {
 		return nil
 	}
-	g.log.Warn("stopping a second copy of a resource that a command started", "resource", a.Resource)
+	g.Log.Warn("stopping a second copy of a resource that a command started", "resource", a.Resource)
 	if r, err = g.scans.runAside(ctx, a, agents.Stop, stopCopyLimit); err == nil && (r.Status != agents.Done || r.Code != agents.OK) {
 		err = errors.New(r.String())
 	}
@@ -82,6 +83,6 @@ func (g commandGuard) stopCopy(ctx context.Context, a *policy.Action) error {
 // manages is false if the resource is unmanaged, or if it, this node or the cluster is in maintenance.
 func (g commandGuard) manages(resource string) bool {
 	d, err := g.decision(time.Now())
-	return err == nil && !g.machine.State().InMaintenance() && !d.LeavesAlone(resource, g.name) &&
+	return err == nil && !g.Machine.State().InMaintenance() && !d.LeavesAlone(resource, g.Name) &&
 		!slices.ContainsFunc(d.Plan.Current, func(at policy.Placement) bool { return at.Resource == resource && at.Unmanaged })
 }

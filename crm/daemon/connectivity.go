@@ -26,7 +26,7 @@ const (
 // cutOffFrom reports whether the contact with a peer was lost by a fault of this node's own network. Clients
 // probably cannot reach this node either, so the peer should win the fencing race.
 func (d *Daemon) cutOffFrom(m core.MemberView) bool {
-	s, addresses, drops := d.machine.State(), d.local().memberAddresses(), balance.CutOff
+	s, addresses, drops := d.machine.State(), d.local().MemberAddresses(), balance.CutOff
 	if m.Stalled {
 		drops = balance.StreamsCutOff
 	}

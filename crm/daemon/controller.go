@@ -8,6 +8,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/crm/control"
 	"github.com/holdfast-ha/holdfast/crm/internal/node/fenceloop"
+	"github.com/holdfast-ha/holdfast/crm/internal/node/local"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/membership/core"
 )
@@ -34,13 +35,13 @@ func (d *Daemon) runController(ctx context.Context) {
 			d.led.Store(nil)
 			d.decision.Store(nil)
 		} else if decision := d.decision.Load(); decision != last {
-			d.led.Store(&leadership{leading, decision})
+			d.led.Store(&local.Leadership{leading, decision})
 			d.machine.entries.notify()
 		}
 		d.noteCrashLoops(crashLoops{c.Pauses(now), c.CrashLoops(now)})
 	}
 	for {
-		changed := d.machine.changes.wait()
+		changed := d.machine.Changed()
 		began := time.Now()
 		step(control.Changed{State: d.machine.State()})
 		gather(ctx, time.Since(began))

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"net/netip"
 	"os"
 	"path/filepath"
 	"sync"
@@ -16,6 +17,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/control"
 	"github.com/holdfast-ha/holdfast/crm/executor"
 	"github.com/holdfast-ha/holdfast/crm/internal/node/handshake"
+	"github.com/holdfast-ha/holdfast/crm/internal/node/local"
 	"github.com/holdfast-ha/holdfast/crm/internal/observe/history"
 	"github.com/holdfast-ha/holdfast/crm/internal/observe/telemetry"
 	"github.com/holdfast-ha/holdfast/crm/internal/service/drbd/restore"
@@ -75,10 +77,10 @@ type Daemon struct {
 	fenceLock      *os.File
 
 	decision         atomic.Pointer[control.Decision]
-	deciding         sync.Mutex                 // held during a step of the controller
-	led              atomic.Pointer[leadership] // nil while this node does not control
-	afterCrash       atomic.Bool                // the daemon before this one did not end by itself; until the first join
-	pauses           atomic.Pointer[crashLoops] // of resources that keep failing; nil if there are none
+	deciding         sync.Mutex                       // held during a step of the controller
+	led              atomic.Pointer[local.Leadership] // nil while this node does not control
+	afterCrash       atomic.Bool                      // the daemon before this one did not end by itself; until the first join
+	pauses           atomic.Pointer[crashLoops]       // of resources that keep failing; nil if there are none
 	leaving          atomic.Bool
 	newKeys          bool          // this daemon uses new keys that may not be in force yet, see rekey.go
 	otherKeys        chan struct{} // one value: restart with the other key pair
@@ -210,8 +212,8 @@ func (d *Daemon) open(ctx context.Context, member membership.Config) error {
 		Clock: fenceexec.SystemClock{}, Log: d.log.Named("fencing"),
 	})
 	d.agents.databases.Join(databaseCluster{d})
-	d.agents.vip.Join(d.local().others)
-	d.agents.vip.StandsBy(d.local().isBackup)
+	d.agents.vip.Join(func() []netip.Addr { return otherAddresses(d.local()) })
+	d.agents.vip.StandsBy(func(resource string) bool { return isBackup(d.local(), resource) })
 	d.agents.mariadb.Join(databaseCluster{d})
 	d.agents.mysql.Join(databaseCluster{d})
 	d.agents.redis.Join(databaseCluster{d})
@@ -219,8 +221,9 @@ func (d *Daemon) open(ctx context.Context, member membership.Config) error {
 	d.logWaits.barrier = d.member.Barrier
 	execution := executor.Config{
 		Node: d.name, Incarnation: d.member.View().Incarnation, Agents: d.executorAgent, Report: d.results.report, Sensitive: d.sensitive,
-		Regained: d.regained, FoundAside: d.scans.foundAside, Names: cfg.nameServers(), LeftAlone: d.leftAlone, RuledOut: d.local().ruledOut,
-		Admit: d.lease.admit, Log: &d.logWaits, Secret: d.secret, CheckFromPeer: d.checkFromPeer, RunDir: startedDir(cfg.RunDir), Logger: d.log.Named("executor"),
+		Regained: d.regained, FoundAside: d.scans.foundAside, Names: cfg.nameServers(), LeftAlone: d.leftAlone,
+		RuledOut: func(resource string) bool { return ruledOut(d.local(), resource) },
+		Admit:    d.lease.admit, Log: &d.logWaits, Secret: d.secret, CheckFromPeer: d.checkFromPeer, RunDir: startedDir(cfg.RunDir), Logger: d.log.Named("executor"),
 	}
 	d.exec, d.standalone = executor.New(execution), d.newStandaloneDriver(execution)
 	return nil
@@ -380,7 +383,7 @@ func (d *Daemon) close() error {
 // runExecutor hands each new state to the executor.
 func (d *Daemon) runExecutor(ctx context.Context) {
 	for {
-		changed := d.machine.changes.wait()
+		changed := d.machine.Changed()
 		borrowed := d.standalone.latest.Load().Borrowed // before the state, which is then at least as new
 		d.exec.Sync(borrowed.Hide(d.machine.State()))
 		select {

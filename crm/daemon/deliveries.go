@@ -12,6 +12,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/fault"
 	"github.com/holdfast-ha/holdfast/crm/internal/fleet/delivery"
 	"github.com/holdfast-ha/holdfast/crm/internal/fleet/file"
+	"github.com/holdfast-ha/holdfast/crm/internal/node/local"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/internal/lists"
 )
@@ -37,24 +38,24 @@ func (c Config) delivery(node string) delivery.Node {
 
 // fileService keeps this node's managed files and secrets up to date.
 type fileService struct {
-	localNode
+	local.Node
 	disk        delivery.Node
 	secret      secretReader
 	cluster     func() api.Cluster
-	peer        peerFunc
-	proposeOnce proposeFunc
+	peer        local.PeerFunc
+	proposeOnce local.ProposeFunc
 
 	looks chan look
 }
 
 func (s *fileService) deliveryOrder(st *state.State) delivery.Order {
-	if st.Nodes[s.name] == nil {
+	if st.Nodes[s.Name] == nil {
 		return delivery.Order{}
 	}
 	c := s.cluster()
 	return delivery.Order{
-		Order: st.FileOrder(s.name, time.Now(), c.Format), Index: st.FilesIndex(s.name),
-		Secrets: st.Deliveries.Secrets, Replaced: st.Deliveries.Replaced, Facts: st.FileFacts(c.Addresses())[s.name],
+		Order: st.FileOrder(s.Name, time.Now(), c.Format), Index: st.FilesIndex(s.Name),
+		Secrets: st.Deliveries.Secrets, Replaced: st.Deliveries.Replaced, Facts: st.FileFacts(c.Addresses())[s.Name],
 	}
 }
 
@@ -73,10 +74,10 @@ func (s *fileService) run(ctx context.Context) {
 	tick := time.NewTicker(deliverEvery)
 	defer tick.Stop()
 	for {
-		changed, st := s.machine.changes.wait(), s.machine.State()
+		changed, st := s.Machine.Changed(), s.Machine.State()
 		// Before this daemon has joined, the state may be old, and would bring old files back.
-		if me := st.Nodes[s.name]; st.Deliveries.Index > 0 && me != nil && me.Incarnation == s.view().Incarnation {
-			if now := [4]uint64{st.Deliveries.Index, st.Changed["config"], st.Changed["nodes"], s.view().AddressRevision}; now != seen {
+		if me := st.Nodes[s.Name]; st.Deliveries.Index > 0 && me != nil && me.Incarnation == s.View().Incarnation {
+			if now := [4]uint64{st.Deliveries.Index, st.Changed["config"], st.Changed["nodes"], s.View().AddressRevision}; now != seen {
 				next := s.deliveryOrder(st)
 				lacks := len(me.Receipt.Faults.Of(fault.SecretNotCarried)) > 0 // a node that has the value may have returned
 				differs := next.Index != order.Index || !reflect.DeepEqual(next.Facts, order.Facts) || !reflect.DeepEqual(next.Specs(), order.Specs())
@@ -134,25 +135,25 @@ func waitingFaults(st *state.State, paths []string) (out fault.List) {
 }
 
 func (s *fileService) reportDelivery(ctx context.Context, receipt state.Receipt) error {
-	view := s.view()
+	view := s.View()
 	if receipt.Boot = view.Boot; s.cluster().Format < state.RolloutFormat {
 		receipt.Unusable, receipt.Unfinished = nil, false // the log would drop them, and the receipts would always differ
 	}
-	me := s.machine.State().Nodes[s.name]
+	me := s.Machine.State().Nodes[s.Name]
 	switch {
 	case me == nil || me.Receipt.Index > receipt.Index || reflect.DeepEqual(me.Receipt, receipt):
 		return nil
 	case !view.Quorum:
 		return errors.New("there is no quorum")
 	}
-	return s.proposeOnce(ctx, state.Command{Delivered: &state.Delivered{Node: s.name, Incarnation: view.Incarnation, Receipt: receipt}})
+	return s.proposeOnce(ctx, state.Command{Delivered: &state.Delivered{Node: s.Name, Incarnation: view.Incarnation, Receipt: receipt}})
 }
 
 // fetchSecret asks all other members for a value, and takes the first answer. A new daemon may not know yet who is up.
 func (s *fileService) fetchSecret(ctx context.Context, id string) ([]byte, error) {
 	ctx, cancel := context.WithTimeout(ctx, fetchLimit)
 	defer cancel()
-	others := lists.Filter(s.cluster().Members, func(m apitypes.Member) bool { return m.Name != s.name && !m.Witness })
+	others := lists.Filter(s.cluster().Members, func(m apitypes.Member) bool { return m.Name != s.Name && !m.Witness })
 	answers := make(chan *apitypes.DeliveryAnswer, len(others))
 	for _, m := range others {
 		go func() {
@@ -170,7 +171,7 @@ func (s *fileService) fetchSecret(ctx context.Context, id string) ([]byte, error
 
 // Deliver asks a member about its files and secrets.
 func (s *fileService) Deliver(ctx context.Context, node string, req apitypes.DeliveryRequest) (*apitypes.DeliveryAnswer, error) {
-	if node != s.name {
+	if node != s.Name {
 		client, err := s.peer(node)
 		if err != nil {
 			return nil, err
@@ -178,7 +179,7 @@ func (s *fileService) Deliver(ctx context.Context, node string, req apitypes.Del
 		defer client.Close()
 		return client.Deliver(ctx, req)
 	}
-	for changed := s.machine.changes.wait(); s.machine.State().Index < req.Index; changed = s.machine.changes.wait() {
+	for changed := s.Machine.Changed(); s.Machine.State().Index < req.Index; changed = s.Machine.Changed() {
 		select {
 		case <-changed:
 		case <-ctx.Done():
@@ -193,7 +194,7 @@ func (s *fileService) Deliver(ctx context.Context, node string, req apitypes.Del
 }
 
 func (s *fileService) answerDelivery(ctx context.Context, req apitypes.DeliveryRequest, a *apitypes.DeliveryAnswer) (err error) {
-	here, st := s.disk, s.machine.State()
+	here, st := s.disk, s.Machine.State()
 	switch req.Verb {
 	case apitypes.DeliveryOffer:
 		return here.Offer(req.Name, req.Value)

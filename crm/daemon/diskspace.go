@@ -21,7 +21,7 @@ func (s *storeService) runReserve(ctx context.Context) {
 			found = fault.List{{Code: fault.NoSpace, Text: "the disk under " + s.stateDir + " is full: failovers use reserved space, but jobs and writes to the store are refused"}}
 		}
 		s.diskFull.Store(&found)
-		if me := s.machine.State().Nodes[s.name]; me != nil && me.DiskIsFull() != (found != nil) {
+		if me := s.Machine.State().Nodes[s.Name]; me != nil && me.DiskIsFull() != (found != nil) {
 			s.publishFaults(ctx)
 		}
 		select {

@@ -17,7 +17,7 @@ const drbdInterval = 5 * time.Second
 func (c databaseCluster) reportDRBD(ctx context.Context) {
 	last := map[string]drbd.Replica{}
 	for {
-		changed, st := c.machine.changes.wait(), c.machine.State()
+		changed, st := c.machine.Changed(), c.machine.State()
 		if volumes := drbd.Volumes(st.Config.Policy); len(volumes) == 0 { // an idle daemon sleeps
 			select {
 			case <-ctx.Done():

@@ -45,7 +45,7 @@ func (d *Daemon) watchDRBDRestores(ctx context.Context) {
 	var lastChange, lastRound, lastComparison time.Time
 	for ctx.Err() == nil {
 		var next <-chan time.Time
-		changed := d.machine.changes.wait()
+		changed := d.machine.Changed()
 		if len(drbd.Volumes(d.machine.State().Config.Policy)) > 0 { // an idle daemon sleeps
 			now, err := os.ReadFile("/proc/drbd")
 			written := err == nil && (!bytes.Equal(now, counters) || !bytes.Contains(now, []byte("dw:"))) // DRBD 9 has no counters there

@@ -29,7 +29,7 @@ func (s *storeService) listenForEtcd(e settings.Endpoint) (serve func(context.Co
 // checkCertificates reports unusable and expiring TLS files of the store, even if no client connects.
 func (s *storeService) checkCertificates(ctx context.Context) {
 	for ctx.Err() == nil {
-		changed := s.machine.changes.wait()
+		changed := s.Machine.Changed()
 		if found := slices.Concat(s.etcd.CertificateFaults(time.Now()), s.zk.CertificateFaults(time.Now())); !slices.Equal(found, s.certificates.list()) {
 			s.certificates.Store(&found)
 			s.publishFaults(ctx)

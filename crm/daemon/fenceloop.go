@@ -48,7 +48,7 @@ func (d *Daemon) runFenceLoop(ctx context.Context) {
 	var event fenceloop.Event = fenceloop.Started{Notes: readNotes(d.cfg.StateDir)}
 	var published time.Time // the end of the latest pending "off" that was reported
 	for ctx.Err() == nil {  // the loop must not see requests that the shutdown has ended
-		changed := d.machine.changes.wait()
+		changed := d.machine.Changed()
 		d.resetIfOverrun()
 		in := fenceloop.Input{State: d.machine.State(), View: d.member.View(), Now: time.Now(), MayRun: d.exec.MayRun, CutOff: d.cutOffFrom, Refuses: d.net.Refused, Unleased: d.lease.unleased}
 		for _, effect := range loop.Step(in, event) {

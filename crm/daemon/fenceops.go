@@ -71,7 +71,7 @@ func (d *Daemon) runFenceMetadata(ctx context.Context) {
 		for _, dev := range fencejob.Devices(st.Config.Policy) {
 			d.agents.stonith.run.Remember(ctx, dev.Agent)
 		}
-		_ = d.machine.await(ctx, func(s *state.State) bool { return s.Config.Version != st.Config.Version }) // it fails when ctx has ended
+		_ = d.machine.Await(ctx, func(s *state.State) bool { return s.Config.Version != st.Config.Version }) // it fails when ctx has ended
 	}
 }
 

@@ -62,7 +62,7 @@ func (d *Daemon) runFenceLogins(ctx context.Context) {
 		}
 		known = d.tryFenceLogins(ctx, st, known, tested)
 		pause, cancel := context.WithTimeout(ctx, strayEvery)
-		_ = d.machine.await(pause, func(s *state.State) bool { return s.Config.Version != st.Config.Version })
+		_ = d.machine.Await(pause, func(s *state.State) bool { return s.Config.Version != st.Config.Version })
 		cancel()
 	}
 }

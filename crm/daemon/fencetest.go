@@ -20,7 +20,7 @@ import (
 func (d *Daemon) runFenceTests(ctx context.Context) {
 	begun := map[string]bool{}
 	for {
-		changed := d.machine.changes.wait()
+		changed := d.machine.Changed()
 		s := d.machine.State()
 		for _, test := range s.FenceTests {
 			if begun[test.ID] || !test.Awaits(d.name, max(s.Clock, d.member.View().ClusterTime(time.Now()).UnixMilli())) {

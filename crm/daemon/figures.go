@@ -19,6 +19,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/executor"
 	"github.com/holdfast-ha/holdfast/crm/internal/node/backend"
 	"github.com/holdfast-ha/holdfast/crm/internal/node/handshake"
+	"github.com/holdfast-ha/holdfast/crm/internal/node/local"
 	"github.com/holdfast-ha/holdfast/crm/internal/observe/metrics"
 	"github.com/holdfast-ha/holdfast/crm/internal/observe/metrics/collect"
 	"github.com/holdfast-ha/holdfast/crm/internal/observe/metrics/service"
@@ -37,11 +38,11 @@ func (d *Daemon) Figures() backend.Figures { return d.metrics.gauge }
 
 // metricsService measures this node and reports full disks and sustained pressure.
 type metricsService struct {
-	localNode
+	local.Node
 	stateDir      string
 	net           *wire.Net
 	lookup        func(agents.Spec) (agents.Agent, error)
-	proposeOnce   proposeFunc
+	proposeOnce   local.ProposeFunc
 	publishFaults func(context.Context)
 	exec          func() *executor.Executor
 	lags          *lagService
@@ -52,14 +53,14 @@ type metricsService struct {
 }
 
 func (s *metricsService) newGauge() *service.Gauge {
-	return service.New(s.name, filepath.Join(s.stateDir, "figures"), gaugeCluster{s.localNode, queryDialer{s.net, handshake.NewLimiter()}}, s.log.Named("metrics"))
+	return service.New(s.Name, filepath.Join(s.stateDir, "figures"), gaugeCluster{s.Node, queryDialer{s.net, handshake.NewLimiter()}}, s.Log.Named("metrics"))
 }
 
 // run measures this node.
 func (s *metricsService) run(ctx context.Context) {
 	m, err := collect.New("/")
 	if err != nil {
-		s.log.Warn("this node is not collecting metrics", "error", err)
+		s.Log.Warn("this node is not collecting metrics", "error", err)
 		return
 	}
 	defer m.Close()
@@ -70,7 +71,7 @@ func (s *metricsService) run(ctx context.Context) {
 	var running []collect.Resource
 	var asOf uint64
 	s.gauge.Run(ctx, s.net.Listener(service.Protocol), func(now time.Duration) []metrics.Subject {
-		if st := s.machine.State(); st.Index != asOf {
+		if st := s.Machine.State(); st.Index != asOf {
 			running, asOf = s.measurable(st), st.Index
 		}
 		return m.Measure(now, running)
@@ -119,12 +120,12 @@ func (s *metricsService) measurable(st *state.State) (out []collect.Resource) {
 
 // reportLag adds the lag of the local replica, as measured by its primary.
 func (s *metricsService) reportLag(database *metrics.Subject) {
-	st := s.machine.State()
+	st := s.Machine.State()
 	r := state.FindResource(st.Config.Policy, database.Name)
 	if !db.KeepsRecord(r) {
 		return
 	}
-	if lag, known := s.lags.Lags(r.ID, db.ReadReplication(st, r).Primary)[s.name]; known {
+	if lag, known := s.lags.Lags(r.ID, db.ReadReplication(st, r).Primary)[s.Name]; known {
 		database.Set(metrics.ResourceLag, lag.Seconds)
 		database.Set(metrics.ResourceLagBytes, float64(lag.Bytes))
 	}
@@ -158,7 +159,7 @@ func pidIn(file string) int {
 
 // gaugeCluster is the cluster without its witnesses.
 type gaugeCluster struct {
-	localNode
+	local.Node
 	queryDialer
 }
 
@@ -167,7 +168,7 @@ const figuresFormat = 9
 
 // Members implements gauge.Cluster.
 func (c gaugeCluster) Members() (out []service.Member) {
-	v := c.view()
+	v := c.View()
 	for _, m := range v.Members {
 		if !m.Witness {
 			out = append(out, service.Member{Name: m.Name, Up: m.ID == v.Self || m.State == core.Up, Older: m.Format != 0 && m.Format < figuresFormat})
@@ -178,14 +179,14 @@ func (c gaugeCluster) Members() (out []service.Member) {
 
 // Dial implements gauge.Cluster.
 func (c gaugeCluster) Dial(ctx context.Context, node string) (net.Conn, error) {
-	return c.dial(ctx, c.view().Named(node), service.Protocol)
+	return c.dial(ctx, c.View().Named(node), service.Protocol)
 }
 
 // Caller implements gauge.Cluster.
 func (c gaugeCluster) Caller(conn net.Conn) string {
 	hash, err := identity.CertHashOf(conn.(*tls.Conn).ConnectionState())
 	peer, _ := c.net.PeerByCert(hash)
-	if m := c.view().Named(peer.Name); err == nil && m.ID == peer.ID && !m.Witness {
+	if m := c.View().Named(peer.Name); err == nil && m.ID == peer.ID && !m.Witness {
 		return m.Name
 	}
 	return ""
@@ -193,7 +194,7 @@ func (c gaugeCluster) Caller(conn net.Conn) string {
 
 // Parts implements gauge.Cluster. A resource that has been deleted may still have figures.
 func (c gaugeCluster) Parts(resource string) []string {
-	if r := state.FindResource(c.machine.State().Config.Policy, resource); r != nil {
+	if r := state.FindResource(c.Machine.State().Config.Policy, resource); r != nil {
 		return mapkeys.Sorted(state.Descendants(r))
 	}
 	return []string{resource}

@@ -12,6 +12,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/agents/balance"
 	"github.com/holdfast-ha/holdfast/crm/internal/change/precheck"
+	"github.com/holdfast-ha/holdfast/crm/internal/node/local"
 	"github.com/holdfast-ha/holdfast/crm/internal/service/lb"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/membership/core"
@@ -72,7 +73,7 @@ func linksBetween(here, there []string) (links []balance.Peer) {
 
 // firewallService checks whether this node's firewall blocks clients or other members.
 type firewallService struct {
-	localNode
+	local.Node
 	net           *wire.Net
 	balance       *balance.Agent
 	spawn         func(func())
@@ -86,12 +87,12 @@ func (s *firewallService) check() {
 	w := &s.watch
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	st := s.machine.State()
+	st := s.Machine.State()
 	if changed := max(st.Changed["config"], st.Changed["nodes"]); changed != w.known {
 		w.known = changed
-		w.follow(st, s.name, s.memberAddresses())
+		w.follow(st, s.Name, s.MemberAddresses())
 	}
-	v := lb.View{State: st, Addresses: s.memberAddresses(), Now: time.Now()}
+	v := lb.View{State: st, Addresses: s.MemberAddresses(), Now: time.Now()}
 	for i, site := range w.sites {
 		if idle := v.Idle(site.Resource); !slices.Equal(idle, site.Idle) {
 			w.sites[i].Idle, w.due = idle, time.Time{}
@@ -112,7 +113,7 @@ func (s *firewallService) run(ctx context.Context) {
 	reloaded := make(chan struct{}, 1)
 	s.spawn(func() {
 		if err := balance.WatchFirewall(ctx, func() { nudge(reloaded) }); err != nil {
-			s.log.Debug("cannot watch for firewall changes; polling instead", "error", err)
+			s.Log.Debug("cannot watch for firewall changes; polling instead", "error", err)
 		}
 	})
 	for {

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/crm/api"
+	"github.com/holdfast-ha/holdfast/crm/internal/node/local"
 	"github.com/holdfast-ha/holdfast/crm/internal/observe/history"
 	"github.com/holdfast-ha/holdfast/membership/core"
 )
@@ -16,16 +17,17 @@ func (d *Daemon) Past() *history.Store { return d.machine.past }
 
 // historyService fills the gaps in this node's history.
 type historyService struct {
-	localNode
-	peer peerFunc
+	local.Node
+	past *history.Store
+	peer local.PeerFunc
 }
 
 // run asks the other members for what happened while this one was off.
 func (s *historyService) run(ctx context.Context) {
 	const shortest, longest = 500 * time.Millisecond, 10 * time.Second
 	for pause := shortest; ctx.Err() == nil; {
-		changed := s.machine.past.Changed()
-		gaps := s.machine.past.Gaps()
+		changed := s.past.Changed()
+		gaps := s.past.Gaps()
 		for _, gap := range gaps {
 			s.fillGap(ctx, gap)
 		}
@@ -46,16 +48,16 @@ func (s *historyService) run(ctx context.Context) {
 // fillGap fetches missing history from the first member that has all of it. Others may have been
 // away at the same time. If every member that is up has gaps there, what they have is put together.
 func (s *historyService) fillGap(ctx context.Context, gap history.Gap) {
-	view := s.view()
+	view := s.View()
 	var partly []string
 	certain := view.Quorum
 	for _, m := range view.Members {
-		if m.Name == s.name || m.Witness || ctx.Err() != nil {
+		if m.Name == s.Name || m.Witness || ctx.Err() != nil {
 			continue
 		}
 		events, err := s.pastOf(ctx, m.Name, gap, true)
 		if err == nil {
-			s.filled(s.machine.past.Fill(gap, events))
+			s.filled(s.past.Fill(gap, events))
 			return
 		}
 		if e, ok := errors.AsType[*api.Error](err); ok && (e.Kind == api.Gone || e.Kind == api.NoSuch) {
@@ -73,7 +75,7 @@ func (s *historyService) fillGap(ctx context.Context, gap history.Gap) {
 		all = append(all, events...)
 	}
 	slices.SortStableFunc(all, history.Event.Compare)
-	s.filled(s.machine.past.Patch(gap, slices.CompactFunc(all, func(a, b history.Event) bool { return a.Compare(b) == 0 })))
+	s.filled(s.past.Patch(gap, slices.CompactFunc(all, func(a, b history.Event) bool { return a.Compare(b) == 0 })))
 }
 
 // mostAsked is from how many members the pieces of a gap are put together.
@@ -92,6 +94,6 @@ func (s *historyService) pastOf(ctx context.Context, node string, gap history.Ga
 
 func (s *historyService) filled(err error) {
 	if err != nil {
-		s.log.Warn("cannot save the events that occurred while this node was offline", "error", err)
+		s.Log.Warn("cannot save the events that occurred while this node was offline", "error", err)
 	}
 }

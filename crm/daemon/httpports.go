@@ -15,6 +15,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/api"
 	"github.com/holdfast-ha/holdfast/crm/internal/fault"
 	"github.com/holdfast-ha/holdfast/crm/internal/node/healthport"
+	"github.com/holdfast-ha/holdfast/crm/internal/node/local"
 	"github.com/holdfast-ha/holdfast/internal/lists"
 )
 
@@ -29,7 +30,7 @@ const maxScrapers = 32
 
 // portService serves the health and metrics ports.
 type portService struct {
-	localNode
+	local.Node
 	roles healthport.Node
 
 	unopened foundFaults
@@ -39,7 +40,7 @@ type portService struct {
 func (s *portService) run(ctx context.Context, server *api.Server) {
 	const health, metrics = "health-port", "metrics-port"
 	ports := func() []httpPort {
-		c := &s.machine.State().Config.Cluster
+		c := &s.Machine.State().Config.Cluster
 		return slices.DeleteFunc([]httpPort{{health, c.HealthPort}, {metrics, c.MetricsPort}}, func(p httpPort) bool { return p.number == 0 })
 	}
 	listen := func(p httpPort) (func(context.Context), error) {
@@ -51,11 +52,11 @@ func (s *portService) run(ctx context.Context, server *api.Server) {
 		return func(ctx context.Context) {
 			context.AfterFunc(ctx, func() { _ = web.Close() }) // both kinds of caller try again
 			if err := web.Serve(l); !errors.Is(err, http.ErrServerClosed) {
-				s.log.Error("an HTTP listener has stopped", "which", p.argument, "error", err)
+				s.Log.Error("an HTTP listener has stopped", "which", p.argument, "error", err)
 			}
 		}, err
 	}
-	keepListening(ctx, &s.machine.changes, ports, listen, func(failed []unopened[httpPort]) {
+	keepListening(ctx, s.Machine, ports, listen, func(failed []unopened[httpPort]) {
 		s.unopened.Store(new(fault.List(lists.Map(failed, s.portNotOpen))))
 	})
 }
@@ -63,7 +64,7 @@ func (s *portService) run(ctx context.Context, server *api.Server) {
 // portNotOpen is the fault for a port that can not be opened. It is logged when it is new.
 func (s *portService) portNotOpen(u unopened[httpPort]) fault.Fault {
 	if u.first {
-		s.log.Error("cannot open a port", "which", u.at.argument, "error", u.err)
+		s.Log.Error("cannot open a port", "which", u.at.argument, "error", u.err)
 	}
 	return fault.Fault{Code: fault.PortUnopened, Object: u.at.argument, Text: fmt.Sprintf("its %s cannot be opened (%v): configure another port", u.at.argument, u.err)}
 }

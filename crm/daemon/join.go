@@ -17,7 +17,7 @@ func (d *Daemon) runJoin(ctx context.Context) {
 	defer pause.Stop()
 	refusal := "" // the last one that was logged
 	for {
-		changed := d.machine.changes.wait()
+		changed := d.machine.Changed()
 		if d.wantsIn() {
 			refusal = d.tryJoin(ctx, refusal)
 		}
@@ -44,7 +44,7 @@ func (d *Daemon) runJoin(ctx context.Context) {
 
 // joined says whether the state counts this very daemon as a member.
 func (d *Daemon) joined() bool {
-	return d.local().joined()
+	return d.local().Joined()
 }
 
 // wantsIn says whether this node should be a member and is none. A daemon that is

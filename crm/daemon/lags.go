@@ -7,6 +7,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/crm/api"
 	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
+	"github.com/holdfast-ha/holdfast/crm/internal/node/local"
 	"github.com/holdfast-ha/holdfast/crm/internal/service/db"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/policy"
@@ -26,16 +27,16 @@ type heardLags struct {
 
 // lagService tracks the lag of database replicas.
 type lagService struct {
-	localNode
+	local.Node
 	agents *agentSet
-	peer   peerFunc
+	peer   local.PeerFunc
 
 	lags sync.Map // heardLags by lagSource
 }
 
 // Lags are those of a database's replicas, as the primary on a node has lately measured them.
 func (s *lagService) Lags(resource, primary string) apitypes.Lags {
-	if primary == s.name {
+	if primary == s.Name {
 		return s.ownLags(resource)
 	}
 	if v, ok := s.lags.Load(lagSource{resource, primary}); ok && time.Now().Before(v.(heardLags).until) {
@@ -45,7 +46,7 @@ func (s *lagService) Lags(resource, primary string) apitypes.Lags {
 }
 
 func (s *lagService) ownLags(resource string) apitypes.Lags {
-	c := state.FindResource(s.machine.State().Config.Policy, resource)
+	c := state.FindResource(s.Machine.State().Config.Policy, resource)
 	if !db.KeepsRecord(c) {
 		return nil
 	}
@@ -75,14 +76,14 @@ func (s *lagService) run(ctx context.Context) {
 	)
 	defer askers.Wait()
 	for {
-		changed, st := s.machine.changes.wait(), s.machine.State()
+		changed, st := s.Machine.Changed(), s.Machine.State()
 		if st.Config.Policy != config {
 			config, databases = st.Config.Policy, db.WithRecords(st.Config.Policy)
 		}
 		wanted := map[lagSource]bool{}
 		for _, c := range databases {
 			node := db.ReadReplication(st, c).Primary
-			if n := st.Nodes[node]; n != nil && n.Phase == state.PhaseMember && node != s.name {
+			if n := st.Nodes[node]; n != nil && n.Phase == state.PhaseMember && node != s.Name {
 				wanted[lagSource{c.ID, node}] = true
 			}
 		}
@@ -117,7 +118,7 @@ func (s *lagService) askLags(ctx context.Context, from lagSource) {
 		}
 	}()
 	for {
-		period := max(time.Second, time.Duration(len(s.view().Members))*time.Second/10)
+		period := max(time.Second, time.Duration(len(s.View().Members))*time.Second/10)
 		if client == nil {
 			client, _ = s.peer(from.node) // the next round tries again
 		}

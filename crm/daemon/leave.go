@@ -75,7 +75,7 @@ func (d *Daemon) drain() (idle bool) {
 	var alone time.Time // since when there is no majority
 	waits := waiting{since: started}
 	for !d.left() {
-		changed := d.machine.changes.wait()
+		changed := d.machine.Changed()
 		waits.tell(d)
 		switch v := d.member.View(); {
 		case v.Quorum:
@@ -113,7 +113,7 @@ func (d *Daemon) drain() (idle bool) {
 // members that are fenced if they come back late.
 func (d *Daemon) awaitOtherDrains(ctx context.Context) {
 	for told := false; ; told = true {
-		changed := d.machine.changes.wait()
+		changed := d.machine.Changed()
 		if !d.member.View().Quorum || !drainsNeedVotes(d.machine.State()) {
 			return
 		}

@@ -10,6 +10,7 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/holdfast-ha/holdfast/crm/internal/node/local"
 	"golang.org/x/sys/unix"
 )
 
@@ -25,7 +26,7 @@ type unopened[P any] struct {
 
 // keepListening serves at the places that the state asks for, until ctx ends. If one is in use, it keeps
 // trying. tell hears of the failures after each attempt.
-func keepListening[P comparable](ctx context.Context, changes *changeNotifier, wanted func() []P, listen func(P) (serve func(context.Context), err error), tell func([]unopened[P])) {
+func keepListening[P comparable](ctx context.Context, m local.Machine, wanted func() []P, listen func(P) (serve func(context.Context), err error), tell func([]unopened[P])) {
 	open := map[P]func(){}
 	closeOthers := func(kept []P) {
 		for place, end := range open {
@@ -37,7 +38,7 @@ func keepListening[P comparable](ctx context.Context, changes *changeNotifier, w
 	}
 	defer closeOthers(nil)
 	for before := []unopened[P](nil); ctx.Err() == nil; {
-		changed, want := changes.wait(), wanted()
+		changed, want := m.Changed(), wanted()
 		closeOthers(want)
 		var again <-chan time.Time
 		var failed []unopened[P]

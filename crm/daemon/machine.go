@@ -136,8 +136,14 @@ func (b *changeNotifier) notify() {
 	}
 }
 
-// await returns when the state fulfils a condition, or with the error of ctx.
-func (m *machine) await(ctx context.Context, holds func(*state.State) bool) error {
+// Changed implements [local.Machine].
+func (m *machine) Changed() <-chan struct{} { return m.changes.wait() }
+
+// Applied implements [local.Machine].
+func (m *machine) Applied() <-chan struct{} { return m.entries.wait() }
+
+// Await implements [local.Machine].
+func (m *machine) Await(ctx context.Context, holds func(*state.State) bool) error {
 	for {
 		changed := m.changes.wait()
 		if holds(m.State()) {

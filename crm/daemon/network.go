@@ -4,6 +4,7 @@ import (
 	"net/netip"
 	"slices"
 
+	"github.com/holdfast-ha/holdfast/crm/internal/node/local"
 	"github.com/holdfast-ha/holdfast/crm/internal/node/nameserver"
 	"github.com/holdfast-ha/holdfast/membership"
 )
@@ -24,9 +25,9 @@ func reachable(address string) bool {
 	return err == nil && !at.Addr().IsLoopback()
 }
 
-// others are the addresses at which the other members are reached, a witness among them.
-func (n localNode) others() []netip.Addr {
-	v := n.view()
+// otherAddresses are the addresses at which the other members are reached, a witness among them.
+func otherAddresses(n local.Node) []netip.Addr {
+	v := n.View()
 	var out []netip.Addr
 	for _, m := range v.Members {
 		if m.Name == v.SelfName {

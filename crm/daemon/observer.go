@@ -58,7 +58,7 @@ func (s *httpsService) certifyObservers(ctx context.Context) {
 			return // it fails only when it is closed
 		}
 		if err := exchange(ctx, conn, s.certify); err != nil && ctx.Err() == nil {
-			s.log.Warn("cannot issue HTTPS certificates to a member", "from", conn.RemoteAddr(), "error", err)
+			s.Log.Warn("cannot issue HTTPS certificates to a member", "from", conn.RemoteAddr(), "error", err)
 		}
 	}
 }
@@ -69,7 +69,7 @@ func (s *httpsService) certify(conn net.Conn) error {
 		return err
 	}
 	peer, _ := s.net.PeerByCert(hash)
-	if m := s.view().Named(peer.Name); m.ID != peer.ID || !m.Observer {
+	if m := s.View().Named(peer.Name); m.ID != peer.ID || !m.Observer {
 		return errors.New("the requesting node is not a known observer")
 	}
 	return s.https.Certify(conn, peer.Name)
@@ -78,11 +78,11 @@ func (s *httpsService) certify(conn net.Conn) error {
 // keepCertified follows remote-names, and renews certificates long before they expire.
 func (s *httpsService) keepCertified(ctx context.Context) {
 	for ctx.Err() == nil {
-		changed, again := s.machine.changes.wait(), time.Hour
+		changed, again := s.Machine.Changed(), time.Hour
 		if s.https.NeedsCertificates() {
 			again = certifyAgain
 			if err := s.obtainCertificates(ctx); err != nil {
-				s.log.Warn("this observer could not obtain HTTPS certificates", "error", err)
+				s.Log.Warn("this observer could not obtain HTTPS certificates", "error", err)
 				changed = nil // a busy log must not repeat that
 			}
 		}
@@ -96,7 +96,7 @@ func (s *httpsService) keepCertified(ctx context.Context) {
 
 // obtainCertificates asks one signer after the other. It is no error that none is up.
 func (s *httpsService) obtainCertificates(ctx context.Context) (failed error) {
-	for _, m := range signers(s.view()) {
+	for _, m := range signers(s.View()) {
 		conn, err := s.net.Dial(ctx, m.ID, signin.CertifyProtocol)
 		if err == nil {
 			err = exchange(ctx, conn, func(conn net.Conn) error { return s.https.Obtain(conn) })

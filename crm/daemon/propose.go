@@ -1,11 +1,13 @@
 package daemon
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"time"
 
+	"github.com/holdfast-ha/holdfast/crm/internal/node/local"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/membership/core"
 )
@@ -104,7 +106,7 @@ const maxResults = 256
 
 // resultService writes the executor's results to the log in batches.
 type resultService struct {
-	localNode
+	local.Node
 	propose   func(context.Context, state.Command) (state.Outcome, error)
 	scans     *scanService
 	balancing *balancingService
@@ -119,7 +121,7 @@ func (s *resultService) report(ctx context.Context, r state.Result) (uint64, err
 		return 0, err
 	}
 	s.balancing.publish(ctx, r)
-	if together := (state.Command{Results: &state.Results{r}}); together.TooNew(s.view().Format) != nil {
+	if together := (state.Command{Results: &state.Results{r}}); together.TooNew(s.View().Format) != nil {
 		return s.proposeResults(ctx, state.Command{Result: &r})
 	}
 	mine := reported{r, make(chan answered, 1)}
@@ -147,7 +149,7 @@ func (s *resultService) run(ctx context.Context) {
 		case <-ctx.Done():
 			return
 		}
-		all = gatherResults(all, s.reports, s.machine.State(), s.name)
+		all = gatherResults(all, s.reports, s.Machine.State(), s.Name)
 		cmd := state.Command{Result: &all[0].result}
 		if len(all) > 1 {
 			results := make(state.Results, len(all))
@@ -209,13 +211,27 @@ func ordersOf(st *state.State, node string) (n int) {
 func (s *resultService) proposeResults(ctx context.Context, cmd state.Command) (uint64, error) {
 	wait, cancel := context.WithTimeout(ctx, proposalLimit)
 	defer cancel()
-	cmd.By = s.name
+	cmd.By = s.Name
 	out, err := s.propose(wait, cmd)
 	if err != nil {
 		return 0, err
 	}
 	if out.Refused != nil {
-		s.log.Debug("operation results arrived too late", "reason", out.Refused.Text)
+		s.Log.Debug("operation results arrived too late", "reason", out.Refused.Text)
 	}
 	return out.Index, nil
+}
+
+// order says whether the log has taken what this node has decided as the leader of a term.
+func (d *Daemon) order(ctx context.Context, term uint64, cmd state.Command) bool {
+	cmd.By, cmd.Term = cmp.Or(cmd.By, d.name), term
+	data, err := d.encode(cmd)
+	if err != nil || d.screen(cmd, data) != nil {
+		return false
+	}
+	ctx, cancel := context.WithTimeout(ctx, proposalLimit)
+	defer cancel()
+	out, err := d.member.ProposeAsLeader(ctx, term, data)
+	answer, _ := out.Value.(state.Outcome)
+	return err == nil && answer.Refused == nil
 }

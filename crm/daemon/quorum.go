@@ -8,6 +8,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/holdfast-ha/holdfast/crm/internal/node/local"
 	"github.com/holdfast-ha/holdfast/crm/internal/observe/history"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/membership"
@@ -20,12 +21,13 @@ const quorumGrace = 3 * time.Second
 
 // quorumEventService reports the loss and return of quorum.
 type quorumEventService struct {
-	localNode
+	local.Node
+	past           *history.Store
 	member         *membership.Member
 	alerts         *alertService
 	spawn          func(func())
 	takeoverFailed func(since time.Time) string
-	proposeOnce    proposeFunc
+	proposeOnce    local.ProposeFunc
 }
 
 // run reports the loss and the return of quorum. The log cannot be written without it, so
@@ -40,10 +42,10 @@ func (s *quorumEventService) run(ctx context.Context) {
 		case <-ctx.Done():
 			return
 		case <-due:
-			told, why = true, unheard(s.view())
-			s.machine.past.SetCutOff(since)
+			told, why = true, unheard(s.View())
+			s.past.SetCutOff(since)
 			if had { // a node that has just started has lost nothing
-				lost := history.Event{At: since.UTC(), Kind: history.Quorum, By: s.name, Node: s.name, Failed: true, What: "node " + s.name + " has lost quorum", Why: why}
+				lost := history.Event{At: since.UTC(), Kind: history.Quorum, By: s.Name, Node: s.Name, Failed: true, What: "node " + s.Name + " has lost quorum", Why: why}
 				s.spawn(func() { s.alerts.dispatcher().Announce(ctx, lost) })
 			}
 		case v, ok := <-views:
@@ -54,13 +56,13 @@ func (s *quorumEventService) run(ctx context.Context) {
 				since, due = time.Now(), time.After(quorumGrace)
 			case v.Quorum:
 				if told {
-					s.machine.past.SetCutOff(time.Time{})
+					s.past.SetCutOff(time.Time{})
 				}
 				if told && had {
 					if failed := s.takeoverFailed(since); failed != "" {
 						why += "; " + failed
 					}
-					back := &state.Regained{Node: s.name, Since: since.UnixMilli(), WithoutMS: time.Since(since).Milliseconds(), Why: why}
+					back := &state.Regained{Node: s.Name, Since: since.UnixMilli(), WithoutMS: time.Since(since).Milliseconds(), Why: why}
 					s.spawn(func() { s.noteRegained(ctx, back) })
 				}
 				since, due, had, told = time.Time{}, nil, true, false
@@ -71,7 +73,7 @@ func (s *quorumEventService) run(ctx context.Context) {
 
 func (s *quorumEventService) noteRegained(ctx context.Context, r *state.Regained) {
 	if err := s.proposeOnce(ctx, state.Command{Regained: r}); err != nil && ctx.Err() == nil {
-		s.log.Info("cannot record this node's loss of quorum in the history", "error", err)
+		s.Log.Info("cannot record this node's loss of quorum in the history", "error", err)
 	}
 }
 

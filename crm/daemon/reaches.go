@@ -8,6 +8,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/holdfast-ha/holdfast/crm/internal/node/local"
 	"github.com/holdfast-ha/holdfast/crm/internal/service/reach"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/internal/echo"
@@ -21,7 +22,7 @@ const (
 
 // pingService checks the addresses that resources must reach.
 type pingService struct {
-	localNode
+	local.Node
 	setAttribute func(ctx context.Context, node, name, value string) error
 	latest       atomic.Value // the results of the last round
 }
@@ -50,8 +51,8 @@ func (s *pingService) run(ctx context.Context) {
 			return
 		case <-tick.C:
 		}
-		changed := s.machine.changes.wait()
-		if now := s.machine.State().Config.Policy; now != config {
+		changed := s.Machine.Changed()
+		if now := s.Machine.State().Config.Policy; now != config {
 			config, addresses = now, reach.Addresses(reach.Needs(now))
 		}
 		// While the log takes nothing, the other nodes' results are out of date too. So all begin to count anew.
@@ -93,8 +94,8 @@ func pingAll(ctx context.Context, addresses []string) map[string]reach.Result {
 // reportReaches counts a round, and reports whether the log has this node's results now.
 func (s *pingService) reportReaches(ctx context.Context, rounds map[string]reach.Result, tallies map[string]reach.Tally) bool {
 	s.latest.Store(rounds)
-	me := s.machine.State().Nodes[s.name]
-	if !s.view().Quorum || me == nil || me.Phase != state.PhaseMember {
+	me := s.Machine.State().Nodes[s.Name]
+	if !s.View().Quorum || me == nil || me.Phase != state.PhaseMember {
 		return false
 	}
 	told, due := reach.Reported(me.Attributes), map[string]reach.Result{}
@@ -111,8 +112,8 @@ func (s *pingService) reportReaches(ctx context.Context, rounds map[string]reach
 		if result == told[address] {
 			continue
 		}
-		s.log.Info("the ping status of an address changed", "address", address, "reached", result)
-		if err := s.setAttribute(ctx, s.name, reach.Attribute(address), string(result)); err != nil {
+		s.Log.Info("the ping status of an address changed", "address", address, "reached", result)
+		if err := s.setAttribute(ctx, s.Name, reach.Attribute(address), string(result)); err != nil {
 			return false
 		}
 	}

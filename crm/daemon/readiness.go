@@ -10,6 +10,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/config"
 	"github.com/holdfast-ha/holdfast/crm/internal/change/precheck"
 	"github.com/holdfast-ha/holdfast/crm/internal/change/readiness"
+	"github.com/holdfast-ha/holdfast/crm/internal/node/local"
 	"github.com/holdfast-ha/holdfast/crm/state"
 )
 
@@ -25,7 +26,7 @@ const (
 
 // readinessService checks whether this node could take over resources.
 type readinessService struct {
-	localNode
+	local.Node
 	checker       func() precheck.Machine
 	sensitive     func(params map[string]string) []string
 	leftAlone     func(resource string) bool
@@ -37,7 +38,7 @@ type readinessService struct {
 
 // run asks what this node would lack in a failover, a few questions at a time.
 func (s *readinessService) run(ctx context.Context) {
-	scheduler := &readiness.Scheduler{Node: s.name}
+	scheduler := &readiness.Scheduler{Node: s.Name}
 	var known uint64 // the configuration and nodes that the posts are made of
 	var alerts []config.Alert
 	var version int64 // of the alerts
@@ -49,20 +50,20 @@ func (s *readinessService) run(ctx context.Context) {
 			return
 		case <-tick.C:
 		}
-		st := s.machine.State()
-		me := st.Nodes[s.name]
-		if me == nil || me.Phase != state.PhaseMember || me.Incarnation != s.view().Incarnation {
+		st := s.Machine.State()
+		me := st.Nodes[s.Name]
+		if me == nil || me.Phase != state.PhaseMember || me.Incarnation != s.View().Incarnation {
 			continue
 		}
 		if len(st.Pending) > readinessYields {
 			continue
 		}
-		if changed := max(st.Changed["config"], st.Changed["nodes"]); changed != known && !readiness.Busy(st, s.name) {
+		if changed := max(st.Changed["config"], st.Changed["nodes"]); changed != known && !readiness.Busy(st, s.Name) {
 			if version != st.Config.Version {
 				version, alerts = st.Config.Version, api.Alerts(st)
 			}
 			known = changed
-			scheduler.Follow(precheck.Posts(st, time.Now(), s.name, alerts), me.Faults(), time.Now())
+			scheduler.Follow(precheck.Posts(st, time.Now(), s.Name, alerts), me.Faults(), time.Now())
 			s.noteReadiness(ctx, scheduler)
 		}
 		s.checkReadinessOnce(ctx, scheduler)
@@ -72,17 +73,17 @@ func (s *readinessService) run(ctx context.Context) {
 // checkReadinessOnce is one turn. It has at most one costly question.
 func (s *readinessService) checkReadinessOnce(ctx context.Context, scheduler *readiness.Scheduler) {
 	var mended []state.Cleanup
-	turn, due := time.Now(), scheduler.Due(s.machine.State(), time.Now())
+	turn, due := time.Now(), scheduler.Due(s.Machine.State(), time.Now())
 	for _, post := range due {
-		if time.Since(turn) > readinessShare || readiness.Busy(s.machine.State(), s.name) {
+		if time.Since(turn) > readinessShare || readiness.Busy(s.Machine.State(), s.Name) {
 			break
 		}
-		if post.Costly && ordersOf(s.machine.State(), s.name) > 0 {
+		if post.Costly && ordersOf(s.Machine.State(), s.Name) > 0 {
 			continue // it takes a decision, which is large in the middle of a large change
 		}
 		began := time.Now()
 		answer := s.askSelf(ctx, post)
-		mended = append(mended, scheduler.Take(post, answer, s.machine.State(), time.Now(), time.Since(began))...)
+		mended = append(mended, scheduler.Take(post, answer, s.Machine.State(), time.Now(), time.Since(began))...)
 		if post.Costly {
 			break
 		}
@@ -91,7 +92,7 @@ func (s *readinessService) checkReadinessOnce(ctx context.Context, scheduler *re
 		s.noteReadiness(ctx, scheduler)
 	}
 	for _, c := range mended {
-		s.log.Info("a missing prerequisite is available again on this node", "resource", c.Resource)
+		s.Log.Info("a missing prerequisite is available again on this node", "resource", c.Resource)
 		s.regained(ctx, c.Resource, c.Operation)
 	}
 }

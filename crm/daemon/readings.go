@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 
 	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
+	"github.com/holdfast-ha/holdfast/crm/internal/node/local"
 	"github.com/holdfast-ha/holdfast/crm/internal/service/db"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/internal/datagate"
@@ -12,14 +13,14 @@ import (
 
 // readingService reads the positions of database servers for 'crm db'.
 type readingService struct {
-	localNode
+	local.Node
 	agents *agentSet
-	peer   peerFunc
+	peer   local.PeerFunc
 }
 
 // reader returns the agent of a built-in database, or nil.
 func (s readingService) reader(resource string) datagate.Reader {
-	c := state.FindResource(s.machine.State().Config.Policy, resource)
+	c := state.FindResource(s.Machine.State().Config.Policy, resource)
 	if !db.KeepsRecord(c) {
 		return nil
 	}
@@ -28,7 +29,7 @@ func (s readingService) reader(resource string) datagate.Reader {
 
 // ReadDatabase asks a member, which may be this node.
 func (s readingService) ReadDatabase(ctx context.Context, node, resource string, req apitypes.ReadingRequest) (*datagate.Reading, error) {
-	if node != s.name {
+	if node != s.Name {
 		client, err := s.peer(node)
 		if err != nil {
 			return nil, err

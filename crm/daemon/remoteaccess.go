@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/crm/api"
+	"github.com/holdfast-ha/holdfast/crm/internal/node/local"
 	"github.com/holdfast-ha/holdfast/crm/internal/web/dashboard"
 	"github.com/holdfast-ha/holdfast/crm/internal/web/signin"
 	"github.com/holdfast-ha/holdfast/membership/identity"
@@ -35,7 +36,7 @@ func (d *Daemon) servePeople(ctx context.Context, server *api.Server) (closePage
 	authority := storeAuthority{d.https, server}
 	d.coordination.https, d.coordination.etcd.Authority, d.coordination.zk.Authority = d.https, authority, authority
 	d.telemetry.Expiries = d.https.Expiries
-	access := &httpsService{localNode: d.local(), https: d.https, id: d.id, net: d.net, awaitReplay: d.awaitReplay}
+	access := &httpsService{Node: d.local(), https: d.https, id: d.id, net: d.net, awaitReplay: d.awaitReplay}
 	d.work.Go(func() { d.https.Run(ctx) })
 	d.work.Go(func() { access.runRemoteAccess(ctx) })
 	d.work.Go(func() { access.runCertificates(ctx) })
@@ -62,7 +63,7 @@ func (c httpsCluster) IsNode(certHash []byte) bool {
 
 // httpsService accepts remote users and provides the certificates of observers.
 type httpsService struct {
-	localNode
+	local.Node
 	https       *signin.Server
 	id          *identity.Identity
 	net         *wire.Net
@@ -77,7 +78,7 @@ func (s *httpsService) runRemoteAccess(ctx context.Context) {
 		return
 	}
 	follow := func() []netip.AddrPort {
-		cluster := s.machine.State().Config.Cluster
+		cluster := s.Machine.State().Config.Cluster
 		if cluster.NoRemoteAccess {
 			s.net.HandleVisitors(nil)
 			return nil
@@ -92,10 +93,10 @@ func (s *httpsService) runRemoteAccess(ctx context.Context) {
 			_ = l.Close() // the Net may have closed it
 		}, err
 	}
-	keepListening(ctx, &s.machine.changes, follow, listen, func(failed []unopened[netip.AddrPort]) {
+	keepListening(ctx, s.Machine, follow, listen, func(failed []unopened[netip.AddrPort]) {
 		for _, u := range failed {
 			if u.first {
-				s.log.Error("cannot listen on an address in remote-names", "error", u.err)
+				s.Log.Error("cannot listen on an address in remote-names", "error", u.err)
 			}
 		}
 	})
@@ -123,7 +124,7 @@ func (s *httpsService) furtherAddresses(names []string) (out []netip.AddrPort) {
 		}
 	}
 	return slices.DeleteFunc(out, func(a netip.AddrPort) bool {
-		for _, m := range s.view().Members {
+		for _, m := range s.View().Members {
 			if slices.Contains(m.Addresses, a.String()) {
 				return true
 			}

@@ -13,7 +13,7 @@ import (
 func (d *Daemon) runRepairs(ctx context.Context) {
 	const shortest, longest = 100 * time.Millisecond, 10 * time.Second
 	for pause := shortest; ctx.Err() == nil; {
-		changed, retry := d.machine.changes.wait(), (<-chan time.Time)(nil)
+		changed, retry := d.machine.Changed(), (<-chan time.Time)(nil)
 		if r := d.machine.State().Repairs; r.Held == nil && len(r.Waiting) == 0 {
 			pause = shortest
 		} else {

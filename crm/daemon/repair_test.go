@@ -48,7 +48,7 @@ func TestPanicInApplyIsRepairedThroughTheLog(t *testing.T) {
 		loops.Go(func() { d.runRepairs(ctx) })
 	}
 	for _, d := range []*Daemon{faulty, sound} {
-		if err := d.machine.await(ctx, func(s *state.State) bool { return s.Repairs.Last != nil }); err != nil {
+		if err := d.machine.Await(ctx, func(s *state.State) bool { return s.Repairs.Last != nil }); err != nil {
 			t.Fatal(err)
 		}
 		s := d.State()

@@ -20,21 +20,22 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/fleet/roller"
 	"github.com/holdfast-ha/holdfast/crm/internal/jobs/jobstate"
 	"github.com/holdfast-ha/holdfast/crm/internal/jobs/runner"
+	"github.com/holdfast-ha/holdfast/crm/internal/node/local"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 )
 
 // rollService drives a roll on the leader and runs this node's commands for it.
 type rollService struct {
-	localNode
+	local.Node
 	stateDir         string
 	runDir           string
 	cluster          func() api.Cluster
 	locks            func(node string) []string
-	leadership       func() *leadership
-	order            func(ctx context.Context, term uint64, cmd state.Command) bool
-	peer             peerFunc
-	proposeWithRetry proposeFunc
+	leadership       func() *local.Leadership
+	order            local.OrderFunc
+	peer             local.PeerFunc
+	proposeWithRetry local.ProposeFunc
 	settle           func(context.Context, func(*inquiry.Answers))
 	guard            func(context.Context) (finish func() error) // see [commandGuard.begin]
 
@@ -54,9 +55,9 @@ func (s *rollService) run(ctx context.Context) {
 func (s *rollService) driveRoll(ctx context.Context) {
 	var memory roller.Roller
 	for ctx.Err() == nil {
-		changed, pause := s.machine.entries.wait(), time.Duration(0)
+		changed, pause := s.Machine.Applied(), time.Duration(0)
 		var look <-chan time.Time
-		if led, st := s.leadership(), s.machine.State(); led == nil || !roller.HasWork(st) {
+		if led, st := s.leadership(), s.Machine.State(); led == nil || !roller.HasWork(st) {
 			memory = roller.Roller{}
 		} else {
 			var cmd *state.Command
@@ -68,7 +69,7 @@ func (s *rollService) driveRoll(ctx context.Context) {
 			})
 			if cmd != nil && ctx.Err() == nil {
 				cmd.At = time.Now().UnixMilli()
-				s.order(ctx, led.term, *cmd) // the next look finds what came of it
+				s.order(ctx, led.Term, *cmd) // the next look finds what came of it
 			}
 			look, pause = time.After(roller.LookEvery), max(pause, 20*time.Millisecond)
 		}
@@ -88,21 +89,21 @@ func (s *rollService) rollOutputDir() string { return filepath.Join(s.stateDir, 
 
 // serveRoll runs what a roll orders from this node, under a supervisor that outlives the daemon.
 func (s *rollService) serveRoll(ctx context.Context) {
-	if s.machine.await(ctx, func(*state.State) bool { return s.joined() }) != nil {
+	if s.Machine.Await(ctx, func(*state.State) bool { return s.Joined() }) != nil {
 		return
 	}
 	commands := runner.New(runner.Config{
-		Node: s.name, RunDir: filepath.Join(s.runDir, "roll"), OutputDir: s.rollOutputDir(), Log: s.log.Named("roll"),
+		Node: s.Name, RunDir: filepath.Join(s.runDir, "roll"), OutputDir: s.rollOutputDir(), Log: s.Log.Named("roll"),
 		Report: func(ctx context.Context, token uint64, end jobstate.End) {
-			s.reportEnd(ctx, s.proposeWithRetry, token, s.finishCommand(token, end), func(r jobstate.Report) state.Command { return state.Command{ReportRoll: &state.ReportRoll{Report: r}} })
+			s.ReportEnd(ctx, s.proposeWithRetry, token, s.finishCommand(token, end), func(r jobstate.Report) state.Command { return state.Command{ReportRoll: &state.ReportRoll{Report: r}} })
 		},
 	})
 	defer commands.Close()
 	hourly := time.NewTicker(time.Hour)
 	defer hourly.Stop()
-	for boot, seen := s.view().Boot, new(roll.Roll); ctx.Err() == nil; {
-		changed := s.machine.changes.wait()
-		if st := s.machine.State(); st.Roll != seen {
+	for boot, seen := s.View().Boot, new(roll.Roll); ctx.Err() == nil; {
+		changed := s.Machine.Changed()
+		if st := s.Machine.State(); st.Roll != seen {
 			seen = st.Roll
 			s.carryRoll(ctx, commands, st, boot)
 			s.sweepRollFiles(seen)
@@ -118,14 +119,14 @@ func (s *rollService) serveRoll(ctx context.Context) {
 
 func (s *rollService) carryRoll(ctx context.Context, commands *runner.Runner, st *state.State, boot uint64) {
 	var tasks []runner.Task
-	if t := st.Roll.Order(s.name, boot); t != nil {
+	if t := st.Roll.Order(s.Name, boot); t != nil {
 		if t.Step == roll.Running && !st.Roll.Reboots() && t.Token != s.guarded {
 			s.guarded = t.Token
 			s.finishes.Store(t.Token, s.guard(ctx))
 		}
 		tasks = append(tasks, runner.Task{Token: t.Token, Title: fmt.Sprint("roll/", st.Roll.ID), Order: func() (runner.Order, error) { return s.rollOrder(st, t.Step) }})
 	}
-	own := st.Roll.Turn(s.name)
+	own := st.Roll.Turn(s.Name)
 	commands.Carry(tasks, func(token uint64) bool { return own != nil && token < own.Token })
 }
 
@@ -162,7 +163,7 @@ func (s *rollService) rollOrder(st *state.State, step roll.Step) (runner.Order, 
 	if why := st.WhyNoRoll(); why != "" {
 		return o, errors.New(why)
 	}
-	own := map[string]string{"HOLDFAST_NODE": s.name, "HOLDFAST_ROLL": fmt.Sprint(r.ID)}
+	own := map[string]string{"HOLDFAST_NODE": s.Name, "HOLDFAST_ROLL": fmt.Sprint(r.ID)}
 	if r.File != "" {
 		own["HOLDFAST_FILE"], o.Directory = r.File, filepath.Dir(r.File)
 		if _, err := os.Stat(r.File); err != nil || !isOurs(o.Directory) {
@@ -184,7 +185,7 @@ func (s *rollService) rollOrder(st *state.State, step roll.Step) (runner.Order, 
 	default:
 		o.Words = runner.Expand(r.Command, own)
 	}
-	s.log.Info("starting this node's step of a rolling change", "roll", r.ID, "by", r.By, "step", step, "what", r.What())
+	s.Log.Info("starting this node's step of a rolling change", "roll", r.ID, "by", r.By, "step", step, "what", r.What())
 	return o, nil
 }
 
@@ -211,11 +212,11 @@ func (s *rollService) sweepRollFiles(r *roll.Roll) {
 
 // RollOutput asks a member for the output of its latest command of a roll.
 func (s *rollService) RollOutput(ctx context.Context, node string, token uint64, offset int64) (*apitypes.RunOutput, error) {
-	if node == s.name {
+	if node == s.Name {
 		data, from := runner.Read(s.rollOutputDir(), token, offset)
 		return &apitypes.RunOutput{Data: data, Offset: from}, nil
 	}
-	return outputOf(ctx, s.peer, node, func(ctx context.Context, c *api.Client) (*apitypes.RunOutput, error) {
+	return local.OutputOf(ctx, s.peer, node, func(ctx context.Context, c *api.Client) (*apitypes.RunOutput, error) {
 		return c.RollOutput(ctx, node, offset)
 	})
 }

@@ -158,7 +158,7 @@ func (d *Daemon) runSelfFencing(ctx context.Context) {
 		return want
 	}
 	for {
-		changed := d.machine.changes.wait()
+		changed := d.machine.Changed()
 		want := wanted()
 		if want != tried {
 			tried, retry = selfFencing{}, nil
@@ -229,7 +229,7 @@ func (d *Daemon) selfFenceWith(ctx context.Context, w selfFencing, wanted func()
 		ended <- err
 	})
 	for leaving := false; ; {
-		changed := d.machine.changes.wait()
+		changed := d.machine.Changed()
 		if !leaving && wanted() != w {
 			leaving = true
 			takeBack()

@@ -11,6 +11,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/change/outlook"
 	"github.com/holdfast-ha/holdfast/crm/internal/change/precheck"
 	"github.com/holdfast-ha/holdfast/crm/internal/node/backend"
+	"github.com/holdfast-ha/holdfast/crm/internal/node/local"
 	"github.com/holdfast-ha/holdfast/crm/internal/node/readdress"
 	"github.com/holdfast-ha/holdfast/crm/internal/observe/telemetry"
 	"github.com/holdfast-ha/holdfast/crm/internal/sites/link"
@@ -45,69 +46,73 @@ type services struct {
 	ownAddresses addressCheck
 }
 
+func (d *Daemon) local() local.Node {
+	return local.Node{Name: d.name, Log: d.log, Machine: d.machine, View: d.member.View}
+}
+
 // newServices connects the services to their dependencies. startLoops starts them.
 func (d *Daemon) newServices() {
 	node := d.local()
 	checker := func() precheck.Machine { return d.cfg.machine(d.name, d.agents.Lookup) }
 	d.files = &fileService{
-		localNode: node, disk: d.cfg.delivery(d.name), secret: d.secret, cluster: d.Cluster, peer: d.peer,
+		Node: node, disk: d.cfg.delivery(d.name), secret: d.secret, cluster: d.Cluster, peer: d.peer,
 		proposeOnce: d.proposeOnce, looks: make(chan look),
 	}
 	d.jobs = &jobService{
-		lease:     d.lease,
-		localNode: node, stateDir: d.cfg.StateDir, runDir: d.cfg.RunDir, secret: d.secret, leadership: d.led.Load,
+		lease: d.lease,
+		Node:  node, stateDir: d.cfg.StateDir, runDir: d.cfg.RunDir, secret: d.secret, leadership: d.led.Load,
 		order: d.order, peer: d.peer, proposeWithRetry: d.proposeWithRetry,
 	}
 	d.rolls = &rollService{
-		localNode: node, stateDir: d.cfg.StateDir, runDir: d.cfg.RunDir, cluster: d.Cluster, leadership: d.led.Load,
+		Node: node, stateDir: d.cfg.StateDir, runDir: d.cfg.RunDir, cluster: d.Cluster, leadership: d.led.Load,
 		order: d.order, peer: d.peer, proposeWithRetry: d.proposeWithRetry, locks: d.locks.HeldOn,
 		settle: func(ctx context.Context, f func(*inquiry.Answers)) { ops.Settle(ctx, d, f) },
 	}
-	d.replication = &lagService{localNode: node, agents: d.agents, peer: d.peer}
-	d.sites = link.New(link.Config{Node: d, Joined: node.joined, Member: d.peer, Secret: d.secret, Postgres: d.agents.databases, Log: d.log})
+	d.replication = &lagService{Node: node, agents: d.agents, peer: d.peer}
+	d.sites = link.New(link.Config{Node: d, Joined: node.Joined, Member: d.peer, Secret: d.secret, Postgres: d.agents.databases, Log: d.log})
 	d.agents.databases.FollowSites(d.sites.Upstream)
 	d.metrics = &metricsService{
-		localNode: node, stateDir: d.cfg.StateDir, net: d.net, lookup: d.agents.Lookup, proposeOnce: d.proposeOnce,
+		Node: node, stateDir: d.cfg.StateDir, net: d.net, lookup: d.agents.Lookup, proposeOnce: d.proposeOnce,
 		publishFaults: d.publishFaults, exec: func() *executor.Executor { return d.exec }, lags: d.replication, balance: d.agents.balance,
 	}
 	d.coordination = &storeService{
-		localNode: node, stateDir: d.cfg.StateDir, store: d.store, locks: d.locks, awaitReplay: d.awaitReplay,
+		Node: node, past: d.machine.past, stateDir: d.cfg.StateDir, store: d.store, locks: d.locks, awaitReplay: d.awaitReplay,
 		publishFaults: d.publishFaults, secret: d.secret,
 	}
-	d.history = &historyService{localNode: node, peer: d.peer}
+	d.history = &historyService{Node: node, past: d.machine.past, peer: d.peer}
 	d.alerts = &alertService{
-		localNode: node, version: d.cfg.Version, secret: d.secret, proposeWithRetry: d.proposeWithRetry,
+		Node: node, news: &d.machine.news, past: d.machine.past, version: d.cfg.Version, secret: d.secret, proposeWithRetry: d.proposeWithRetry,
 		newTeller: func() *api.Teller { return api.NewTeller(d) },
 	}
 	d.quorumEvents = &quorumEventService{
-		localNode: node, member: d.member, alerts: d.alerts, spawn: d.work.Go, takeoverFailed: d.takeoverFailed,
+		Node: node, past: d.machine.past, member: d.member, alerts: d.alerts, spawn: d.work.Go, takeoverFailed: d.takeoverFailed,
 		proposeOnce: d.proposeOnce,
 	}
 	d.firewall = &firewallService{
-		localNode: node, net: d.net, balance: d.agents.balance, spawn: d.work.Go, publishFaults: d.publishFaults,
+		Node: node, net: d.net, balance: d.agents.balance, spawn: d.work.Go, publishFaults: d.publishFaults,
 		watch: firewallWatch{wanted: make(chan struct{}, 1)},
 	}
 	d.balancing = &balancingService{
-		localNode: node, balance: d.agents.balance, firewall: d.firewall, proposeOnce: d.proposeOnce,
+		Node: node, balance: d.agents.balance, firewall: d.firewall, proposeOnce: d.proposeOnce,
 		publishFaults: d.publishFaults,
 	}
 	d.outlook = &outlook.Cache{Node: d, Guard: func(compute func()) { _ = d.machine.defects.catch("the policy engine", compute) }}
-	d.addresses = &addressService{localNode: node, member: d.member, vip: d.agents.vip}
-	d.pings = &pingService{localNode: node, setAttribute: databaseCluster{d}.SetAttribute}
+	d.addresses = &addressService{Node: node, member: d.member, vip: d.agents.vip}
+	d.pings = &pingService{Node: node, setAttribute: databaseCluster{d}.SetAttribute}
 	d.readiness = &readinessService{
-		localNode: node, checker: checker, sensitive: d.sensitive, leftAlone: d.leftAlone, regained: d.regained,
+		Node: node, checker: checker, sensitive: d.sensitive, leftAlone: d.leftAlone, regained: d.regained,
 		publishFaults: d.publishFaults,
 	}
 	d.scans = &scanService{
-		localNode: node, checker: checker, secret: d.secret, mounts: d.agents.mounts, balance: d.agents.balance,
+		Node: node, checker: checker, secret: d.secret, mounts: d.agents.mounts, balance: d.agents.balance,
 		firewall: d.firewall, borrowed: d.borrowed, leftAlone: d.leftAlone, proposeOnce: d.proposeOnce, publishFaults: d.publishFaults,
 	}
-	guard := commandGuard{localNode: node, scans: d.scans, exec: func() *executor.Executor { return d.exec }, decision: d.Decision}
+	guard := commandGuard{Node: node, scans: d.scans, exec: func() *executor.Executor { return d.exec }, decision: d.Decision}
 	d.rolls.guard, d.files.disk.Guard = guard.begin, guard.begin
-	d.results = &resultService{localNode: node, propose: d.Propose, scans: d.scans, balancing: d.balancing, reports: make(chan reported)}
-	d.settings = &settingsService{localNode: node, member: d.member, collector: d.cfg.Collector, systemd: d.agents.systemd, process: d.agents.process}
+	d.results = &resultService{Node: node, propose: d.Propose, scans: d.scans, balancing: d.balancing, reports: make(chan reported)}
+	d.settings = &settingsService{Node: node, member: d.member, collector: d.cfg.Collector, systemd: d.agents.systemd, process: d.agents.process}
 	d.readdress = &readdress.Service{Net: d.net, Member: d.member}
-	d.ports = &portService{localNode: node, roles: roleSource{d}}
+	d.ports = &portService{Node: node, roles: roleSource{d}}
 }
 
 var _ backend.Provider = (*Daemon)(nil)
@@ -116,7 +121,7 @@ var _ backend.Provider = (*Daemon)(nil)
 func (d *Daemon) Services() backend.Services {
 	return backend.Services{
 		Store: d.store, Etcd: d.coordination, ZooKeeper: d.coordination, Locks: d.locks, Files: d.files, Jobs: d.jobs, Rolls: d.rolls,
-		Metrics: d.metrics.gauge, Replication: d.replication, Databases: readingService{d.replication.localNode, d.agents, d.peer},
+		Metrics: d.metrics.gauge, Replication: d.replication, Databases: readingService{d.replication.Node, d.agents, d.peer},
 		Members: d, Reports: d, Audit: d, Credentials: d,
 		Telemetry: d.telemetry, Sites: d.sites, Addresses: d.readdress, Clients: d.agents.vip, Outlooks: d.outlook,
 	}

@@ -12,6 +12,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/change/precheck"
 	"github.com/holdfast-ha/holdfast/crm/internal/language/limits"
 	"github.com/holdfast-ha/holdfast/crm/internal/node/gctune"
+	"github.com/holdfast-ha/holdfast/crm/internal/node/local"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/membership"
 	"github.com/holdfast-ha/holdfast/policy"
@@ -19,7 +20,7 @@ import (
 
 // settingsService applies the cluster's settings to this node.
 type settingsService struct {
-	localNode
+	local.Node
 	member    *membership.Member
 	collector *gctune.Pacer
 	systemd   *systemd.Agent
@@ -34,8 +35,8 @@ type settingsService struct {
 func (s *settingsService) run(ctx context.Context) {
 	done, removing := int64(-1), 0
 	for {
-		changed := s.machine.changes.wait()
-		st := s.machine.State()
+		changed := s.Machine.Changed()
+		st := s.Machine.State()
 		if st.Config.Version == done && len(st.Removed) != removing {
 			s.applyDropIns(ctx, st)
 		}
@@ -64,7 +65,7 @@ func (s *settingsService) applyTimeout(st *state.State) {
 		t = config.NewFailureTimeout
 	}
 	if err := s.member.SetFailureTimeout(t); err != nil {
-		s.log.Error("failure-timeout", "error", err)
+		s.Log.Error("failure-timeout", "error", err)
 	}
 }
 
@@ -78,7 +79,7 @@ func (s *settingsService) applyBudget(st *state.State) {
 // order of the networks.
 func (s *settingsService) applyPriorities(st *state.State) {
 	if err := s.member.SetPriorities(st.Config.Cluster.Priorities); err != nil {
-		s.log.Error("cannot set the network priorities", "error", err)
+		s.Log.Error("cannot set the network priorities", "error", err)
 	}
 }
 
@@ -94,15 +95,15 @@ func (s *settingsService) applyDropIns(ctx context.Context, st *state.State) {
 	ctx, cancel := context.WithTimeout(ctx, 30*time.Second)
 	defer cancel()
 	if err := s.systemd.Sync(ctx, units); err != nil {
-		s.log.Warn("the managed units' drop-ins could not be written: systemd may restart a unit by itself", "error", err)
+		s.Log.Warn("the managed units' drop-ins could not be written: systemd may restart a unit by itself", "error", err)
 		return
 	}
 	warnings, err := s.systemd.Warnings(ctx, units)
 	if err != nil {
-		s.log.Debug("cannot check whether the managed units are also started outside the cluster", "error", err)
+		s.Log.Debug("cannot check whether the managed units are also started outside the cluster", "error", err)
 	}
 	for _, w := range warnings {
-		s.log.Warn(w)
+		s.Log.Warn(w)
 	}
 }
 

@@ -15,7 +15,7 @@ func (d *Daemon) followShutdown(ctx context.Context) <-chan struct{} {
 	d.work.Go(func() {
 		var since time.Time // when this daemon learned of the stop
 		for ctx.Err() == nil {
-			changed := d.machine.changes.wait()
+			changed := d.machine.Changed()
 			var again <-chan time.Time
 			switch {
 			case d.stoppedWithCluster():

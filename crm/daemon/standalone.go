@@ -57,7 +57,7 @@ func (s *standaloneDriver) run(ctx context.Context) {
 	_, err := os.Stat(s.mark())
 	m := standalone.New(time.Now(), err == nil, rand.Float64)
 	for ctx.Err() == nil {
-		changed := s.machine.changes.wait()
+		changed := s.machine.Changed()
 		out := m.Step(standalone.Input{Now: time.Now(), State: s.machine.State(), View: s.member.View(), Leaving: s.leaving.Load(), Unreached: s.pings.unreached()})
 		s.publish(out)
 		s.perform(ctx, out)

@@ -17,6 +17,8 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/access/grant"
 	"github.com/holdfast-ha/holdfast/crm/internal/fault"
 	"github.com/holdfast-ha/holdfast/crm/internal/node/backend"
+	"github.com/holdfast-ha/holdfast/crm/internal/node/local"
+	"github.com/holdfast-ha/holdfast/crm/internal/observe/history"
 	"github.com/holdfast-ha/holdfast/crm/internal/store/dns"
 	"github.com/holdfast-ha/holdfast/crm/internal/store/etcd"
 	"github.com/holdfast-ha/holdfast/crm/internal/store/lock"
@@ -32,7 +34,8 @@ import (
 
 // storeService serves the store over the etcd, ZooKeeper and DNS protocols, and maintains the disk reserve.
 type storeService struct {
-	localNode
+	local.Node
+	past          *history.Store
 	stateDir      string
 	secret        secretReader
 	store         *replica.Service
@@ -53,8 +56,8 @@ type storeService struct {
 // newServers creates the protocol servers, which do not listen until run is called.
 func (s *storeService) newServers() {
 	s.etcd, s.names = etcd.NewServer(s.store), dns.NewServer(s.namesCopy)
-	s.etcd.Names, s.etcd.Log = s.names, s.log.Named("etcd")
-	s.zk = zookeeper.NewServer(s.store, s.name, s.view().Boot, s.log.Named("zookeeper"))
+	s.etcd.Names, s.etcd.Log = s.names, s.Log.Named("etcd")
+	s.zk = zookeeper.NewServer(s.store, s.Name, s.View().Boot, s.Log.Named("zookeeper"))
 	s.zk.Secret = s.secret
 }
 
@@ -69,13 +72,13 @@ func (s *storeService) run(ctx context.Context) {
 	servers.Go(func() { s.etcd.SampleMembers(ctx) })
 	servers.Go(func() { s.etcd.RunTokens(ctx) })
 	endpoints := func() []settings.Endpoint {
-		return s.store.Settings().Endpoints(lists.Map(s.view().Named(s.name).Addresses, func(link string) netip.Addr { return netip.MustParseAddrPort(link).Addr() }))
+		return s.store.Settings().Endpoints(lists.Map(s.View().Named(s.Name).Addresses, func(link string) netip.Addr { return netip.MustParseAddrPort(link).Addr() }))
 	}
 	listen := func(e settings.Endpoint) (func(context.Context), error) {
 		_ = s.store.CatchUp(ctx) // a new member gets the settings from a snapshot whose store is still being loaded
 		return s.listenAt(e)
 	}
-	keepListening(ctx, &s.machine.changes, endpoints, listen, func(failed []unopened[settings.Endpoint]) {
+	keepListening(ctx, s.Machine, endpoints, listen, func(failed []unopened[settings.Endpoint]) {
 		s.unserved.Store(new(fault.List(lists.Map(failed, s.notListening))))
 	})
 }
@@ -104,7 +107,7 @@ func (d *Daemon) Locks() backend.Locks { return d.locks }
 // notListening is the fault for an address that can not be opened. It is logged when it is new.
 func (s *storeService) notListening(u unopened[settings.Endpoint]) fault.Fault {
 	if u.first {
-		s.log.Error("the store cannot serve applications", "error", u.err)
+		s.Log.Error("the store cannot serve applications", "error", u.err)
 	}
 	return fault.Fault{Code: fault.StoreUnserved, Object: u.at.Address, Text: fmt.Sprintf("the store cannot listen for client connections (%v): free that address, or configure a different address", u.err)}
 }
@@ -117,7 +120,7 @@ func (s *storeService) EtcdUsage() (loopback, network, buffers share.Usage) { re
 
 // faults say why applications get no answer on this node, or cannot write.
 func (s *storeService) faults() (out fault.List) {
-	if cause := s.machine.store.Cause(); cause != nil {
+	if cause := s.store.Cause(); cause != nil {
 		out = fault.List{{Code: fault.StoreBroken, Text: "its copy of the store is broken and cannot serve applications: " + plain.Line(cause.Error(), 90)}}
 	}
 	return slices.Concat(out, s.unserved.list(), s.diskFull.list())

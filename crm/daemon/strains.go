@@ -39,10 +39,10 @@ func (s *metricsService) reportStrains(ctx context.Context, frames <-chan metric
 		case <-ctx.Done():
 			return
 		}
-		st := s.machine.State()
-		me := st.Nodes[s.name]
+		st := s.Machine.State()
+		me := st.Nodes[s.Name]
 		if s.strained.Load() == nil {
-			if me == nil || !s.joined() {
+			if me == nil || !s.Joined() {
 				continue
 			}
 			for _, told := range me.Faults().Of(fault.Strains...) { // a restart must not draw resources here
@@ -65,7 +65,7 @@ func (s *metricsService) reportStrains(ctx context.Context, frames <-chan metric
 
 // strains are those that this daemon has found, or until it has looked those of its predecessor.
 func (s *metricsService) strains(st *state.State) fault.List {
-	if me := st.Nodes[s.name]; me != nil && s.strained.Load() == nil {
+	if me := st.Nodes[s.Name]; me != nil && s.strained.Load() == nil {
 		return me.Faults().Of(fault.Strains...)
 	}
 	return s.strained.list()
@@ -94,12 +94,12 @@ func strainOf(f fault.Fault) metrics.Strain {
 func (s *metricsService) setStrainAttributes(ctx context.Context, me *state.Node, lasting []metrics.Strain) {
 	for _, kind := range strainKinds {
 		lasts := slices.ContainsFunc(lasting, func(strain metrics.Strain) bool { return strain.Metric == kind.metric })
-		if _, isSet := me.Attributes[kind.attribute]; isSet == lasts || !s.view().Quorum {
+		if _, isSet := me.Attributes[kind.attribute]; isSet == lasts || !s.View().Quorum {
 			continue
 		}
-		set := &state.SetAttribute{Node: s.name, Name: kind.attribute, Value: "true", Delete: !lasts}
+		set := &state.SetAttribute{Node: s.Name, Name: kind.attribute, Value: "true", Delete: !lasts}
 		if err := s.proposeOnce(ctx, state.Command{SetAttribute: set}); err != nil {
-			s.log.Debug("cannot record an attribute in the cluster log", "name", kind.attribute, "error", err)
+			s.Log.Debug("cannot record an attribute in the cluster log", "name", kind.attribute, "error", err)
 		}
 	}
 }

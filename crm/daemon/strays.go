@@ -16,6 +16,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/change/precheck"
 	"github.com/holdfast-ha/holdfast/crm/internal/fault"
 	"github.com/holdfast-ha/holdfast/crm/internal/finding"
+	"github.com/holdfast-ha/holdfast/crm/internal/node/local"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/internal/plain"
 	"github.com/holdfast-ha/holdfast/policy"
@@ -90,7 +91,7 @@ func (s *strays) keep(names map[string]bool) {
 
 // scanService scans this node for copies started outside the cluster and for missing prerequisites.
 type scanService struct {
-	localNode
+	local.Node
 	checker       func() precheck.Machine
 	secret        secretReader
 	mounts        *filesystem.Agent
@@ -98,7 +99,7 @@ type scanService struct {
 	firewall      *firewallService
 	borrowed      func(resource string) bool // by the private cluster of a node without quorum
 	leftAlone     func(resource string) bool
-	proposeOnce   proposeFunc
+	proposeOnce   local.ProposeFunc
 	publishFaults func(context.Context)
 
 	strays    strays
@@ -127,18 +128,18 @@ func (s *scanService) run(ctx context.Context) {
 			continue
 		case <-tick.C:
 		}
-		st := s.machine.State()
+		st := s.Machine.State()
 		if changed := max(st.Changed["config"], st.Changed["nodes"]); changed != known {
 			in := st.Allowed(time.Now())
-			allowed := cheap(in, s.name)
-			all, mayRun, known, next = slices.Concat(allowed, forbidden(in, s.name, allowed)), len(allowed), changed, 0
+			allowed := cheap(in, s.Name)
+			all, mayRun, known, next = slices.Concat(allowed, forbidden(in, s.Name, allowed)), len(allowed), changed, 0
 			names = map[string]bool{}
 			for _, a := range all {
 				names[a.Resource] = true
 			}
 			s.strays.keep(names)
 			disks.follow(s.mounts, all)
-			s.unfit.follow(st, s.name)
+			s.unfit.follow(st, s.Name)
 		}
 		s.asides.keep(names) // a probe may have found one that nobody would look at again
 		for i := range all { // a report ends soon after its copy, however many resources there are
@@ -155,7 +156,7 @@ func (s *scanService) run(ctx context.Context) {
 		}
 		s.intruders.lookForKeepalived(all)
 		s.intruders.lookForWriters(all[:mayRun])
-		for _, device := range s.unfit.look(st, s.name, s.lacksFor) {
+		for _, device := range s.unfit.look(st, s.Name, s.lacksFor) {
 			s.probeAgain(ctx, device)
 		}
 		s.firewall.check()
@@ -202,7 +203,7 @@ func clonedIn(c *policy.Config) map[string]bool {
 
 // lookForStray asks whether a resource runs here that the cluster takes to be stopped here.
 func (s *scanService) lookForStray(ctx context.Context, a *policy.Action, allowed bool) {
-	if s.borrowed(a.Resource) || !countsAsStopped(s.machine.State(), a.Resource, s.name) {
+	if s.borrowed(a.Resource) || !countsAsStopped(s.Machine.State(), a.Resource, s.Name) {
 		s.strays.note(a.Resource, "")
 		return
 	}
@@ -211,16 +212,16 @@ func (s *scanService) lookForStray(ctx context.Context, a *policy.Action, allowe
 		return
 	}
 	if s.asides.note(a.Resource, r.Aside) {
-		s.log.Warn("a resource's disk is mounted here outside the cluster", "resource", a.Resource, "on", r.Aside)
+		s.Log.Warn("a resource's disk is mounted here outside the cluster", "resource", a.Resource, "on", r.Aside)
 	}
 	if allowed && a.Type == "vip" && r.Code == agents.ErrInstalled && r.Lacks {
 		s.probeAgain(ctx, a.Resource)
 	}
 	switch {
-	case r.Code != agents.OK || !countsAsStopped(s.machine.State(), a.Resource, s.name):
+	case r.Code != agents.OK || !countsAsStopped(s.Machine.State(), a.Resource, s.Name):
 		s.strays.note(a.Resource, "")
 	case s.strays.note(a.Resource, remedyFor(a)):
-		s.log.Warn("a resource is running on this node outside the cluster's control", "resource", a.Resource)
+		s.Log.Warn("a resource is running on this node outside the cluster's control", "resource", a.Resource)
 	}
 }
 
@@ -233,7 +234,7 @@ func (s *scanService) probeAside(ctx context.Context, a *policy.Action) (agents.
 func (s *scanService) runAside(ctx context.Context, a *policy.Action, action agents.Action, timeout time.Duration) (agents.Result, error) {
 	return s.checker().Run(ctx, agents.Request{
 		Resource: a.Resource, Agent: agents.Spec{Class: a.Class, Provider: a.Provider, Type: a.Type},
-		Action: action, Timeout: timeout, Params: a.Params, Meta: a.Meta, Node: s.name,
+		Action: action, Timeout: timeout, Params: a.Params, Meta: a.Meta, Node: s.Name,
 	})
 }
 
@@ -315,7 +316,7 @@ func (s *scanService) publishAside(ctx context.Context, resource string) error {
 		return nil
 	}
 	s.publishFaults(ctx)
-	if me := s.machine.State().Nodes[s.name]; me != nil && me.Phase == state.PhaseMember && !me.ReportsAside(resource) {
+	if me := s.Machine.State().Nodes[s.Name]; me != nil && me.Phase == state.PhaseMember && !me.ReportsAside(resource) {
 		return errors.New("the resource's disk was mounted manually on this node, and the cluster has not recorded the mount yet")
 	}
 	return nil

@@ -12,6 +12,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/change/precheck"
 	"github.com/holdfast-ha/holdfast/crm/internal/fault"
 	"github.com/holdfast-ha/holdfast/crm/internal/finding"
+	"github.com/holdfast-ha/holdfast/crm/internal/node/local"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/policy"
 )
@@ -69,28 +70,28 @@ func (s *scanService) lacksFor(a policy.Action) (finding.Code, string) {
 }
 
 // ruledOut reports whether the configuration keeps a resource off this node.
-func (n localNode) ruledOut(resource string) bool {
-	return policy.RuledOut(n.machine.State().Allowed(time.Now()))(resource, n.name)
+func ruledOut(n local.Node, resource string) bool {
+	return policy.RuledOut(n.Machine.State().Allowed(time.Now()))(resource, n.Name)
 }
 
 // isBackup reports whether this node may have to take an address over from another, with its links as they are.
-func (n localNode) isBackup(resource string) bool {
-	st, name := n.machine.State(), state.BaseName(resource)
-	return st.RunsElsewhere(name, n.name) && !n.ruledOut(name) && precheck.FindsItsLinks(st.Config.Policy, name)
+func isBackup(n local.Node, resource string) bool {
+	st, name := n.Machine.State(), state.BaseName(resource)
+	return st.RunsElsewhere(name, n.Name) && !ruledOut(n, name) && precheck.FindsItsLinks(st.Config.Policy, name)
 }
 
 // probeAgain has a stopped resource probed whose link or secret has gone since its last probe. The failure keeps it
 // off this node until that is back. A history with a failure is not dropped for that.
 func (s *scanService) probeAgain(ctx context.Context, resource string) {
-	st := s.machine.State()
-	if !s.view().Quorum || !countsAsStopped(st, resource, s.name) || st.Nodes[s.name].LastFailed(resource) || s.leftAlone(resource) {
+	st := s.Machine.State()
+	if !s.View().Quorum || !countsAsStopped(st, resource, s.Name) || st.Nodes[s.Name].LastFailed(resource) || s.leftAlone(resource) {
 		return
 	}
-	if st.Nodes[s.name].HasFailures(resource) {
+	if st.Nodes[s.Name].HasFailures(resource) {
 		return
 	}
-	if err := s.proposeOnce(ctx, state.Command{Cleanup: &state.Cleanup{Resource: resource, Node: s.name, Forget: true}}); err != nil {
-		s.log.Debug("cannot ask the cluster to probe a resource again after one of its prerequisites was missing", "resource", resource, "error", err)
+	if err := s.proposeOnce(ctx, state.Command{Cleanup: &state.Cleanup{Resource: resource, Node: s.Name, Forget: true}}); err != nil {
+		s.Log.Debug("cannot ask the cluster to probe a resource again after one of its prerequisites was missing", "resource", resource, "error", err)
 	}
 }
 

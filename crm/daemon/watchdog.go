@@ -119,7 +119,7 @@ func (d *Daemon) startPromise(ctx context.Context, leave chan<- bool) (machine w
 func (d *Daemon) renewPromise(ctx context.Context, armed <-chan time.Duration, over <-chan struct{}) {
 	var timeout time.Duration
 	for {
-		changed := d.machine.changes.wait()
+		changed := d.machine.Changed()
 		if timeout > 0 && d.joined() && lease.LacksPromise(d.machine.State().Nodes[d.name], timeout, d.member.View().Format) {
 			d.proposePromise(ctx, timeout)
 		}
