@@ -21,6 +21,7 @@ type balancingService struct {
 	balance       *balance.Agent
 	firewall      *firewallService
 	proposeOnce   local.ProposeFunc
+	peer          local.PeerFunc
 	publishFaults func(context.Context)
 }
 
@@ -33,15 +34,15 @@ func (s *balancingService) join(ctx context.Context) {
 }
 
 // Directed asks the director of a virtual server, which may be this node, for its servers.
-func (d *Daemon) Directed(ctx context.Context, node, resource string, index uint64) (*balance.Status, error) {
-	if node == d.name {
-		if err := d.machine.Await(ctx, func(s *state.State) bool { return s.Index >= index && d.local().JoinedIn(s) }); err != nil {
+func (s *balancingService) Directed(ctx context.Context, node, resource string, index uint64) (*balance.Status, error) {
+	if node == s.Name {
+		if err := s.Machine.Await(ctx, func(st *state.State) bool { return st.Index >= index && s.JoinedIn(st) }); err != nil {
 			return nil, err
 		}
-		status, err := d.agents.balance.Status(ctx, resource)
+		status, err := s.balance.Status(ctx, resource)
 		return &status, err
 	}
-	client, err := d.peer(node)
+	client, err := s.peer(node)
 	if err != nil {
 		return nil, err
 	}

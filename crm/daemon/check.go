@@ -17,6 +17,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/config"
 	"github.com/holdfast-ha/holdfast/crm/internal/change/precheck"
 	"github.com/holdfast-ha/holdfast/crm/internal/finding"
+	"github.com/holdfast-ha/holdfast/crm/internal/fleet/delivery"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/membership/core"
 	"github.com/holdfast-ha/holdfast/policy"
@@ -173,4 +174,8 @@ func advisedTimeout(ctx context.Context, set *agentSet, spec agents.Spec, action
 		}
 	}
 	return time.Minute
+}
+
+func (c Config) delivery(node string) delivery.Node {
+	return delivery.Node{Name: node, StateDir: c.StateDir, Secret: c.secret}
 }

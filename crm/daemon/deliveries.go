@@ -32,20 +32,21 @@ type look struct {
 	answer chan fault.List // one value
 }
 
-func (c Config) delivery(node string) delivery.Node {
-	return delivery.Node{Name: node, StateDir: c.StateDir, Secret: c.secret}
-}
-
 // fileService keeps this node's managed files and secrets up to date.
 type fileService struct {
 	local.Node
 	disk        delivery.Node
-	secret      secretReader
+	secret      func(name string) (string, error)
 	cluster     func() api.Cluster
 	peer        local.PeerFunc
 	proposeOnce local.ProposeFunc
 
 	looks chan look
+}
+
+// newFiles returns the file service of a node.
+func newFiles(n local.Node, disk delivery.Node, secret func(name string) (string, error), cluster func() api.Cluster, peer local.PeerFunc, propose local.ProposeFunc) *fileService {
+	return &fileService{Node: n, disk: disk, secret: secret, cluster: cluster, peer: peer, proposeOnce: propose, looks: make(chan look)}
 }
 
 func (s *fileService) deliveryOrder(st *state.State) delivery.Order {

@@ -25,9 +25,6 @@ import (
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
-// drbdRecord is the name under which members read each other's [restore.Record]. No resource can have this name.
-const drbdRecord = "@drbd"
-
 // executorAgent is the agent with which the executor runs an operation.
 func (d *Daemon) executorAgent(spec agents.Spec) (agents.Agent, error) {
 	a, err := d.agents.Lookup(spec)

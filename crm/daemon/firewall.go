@@ -82,6 +82,14 @@ type firewallService struct {
 	watch firewallWatch
 }
 
+// newFirewall returns the firewall service of a node.
+func newFirewall(n local.Node, net *wire.Net, agent *balance.Agent, spawn func(func()), publishFaults func(context.Context)) *firewallService {
+	return &firewallService{
+		Node: n, net: net, balance: agent, spawn: spawn, publishFaults: publishFaults,
+		watch: firewallWatch{wanted: make(chan struct{}, 1)},
+	}
+}
+
 // check judges the ruleset if it may have changed.
 func (s *firewallService) check() {
 	w := &s.watch
@@ -112,7 +120,7 @@ func (s *firewallService) run(ctx context.Context) {
 	}
 	reloaded := make(chan struct{}, 1)
 	s.spawn(func() {
-		if err := balance.WatchFirewall(ctx, func() { nudge(reloaded) }); err != nil {
+		if err := balance.WatchFirewall(ctx, func() { local.Nudge(reloaded) }); err != nil {
 			s.Log.Debug("cannot watch for firewall changes; polling instead", "error", err)
 		}
 	})
@@ -132,13 +140,6 @@ func (s *firewallService) run(ctx context.Context) {
 	}
 }
 
-func nudge(c chan<- struct{}) {
-	select {
-	case c <- struct{}{}:
-	default:
-	}
-}
-
 // rest is how long the next look has to wait.
 func (w *firewallWatch) rest() time.Duration {
 	w.mu.Lock()
@@ -151,7 +152,7 @@ func (w *firewallWatch) look() {
 		w.objections.Store(nil)
 		return
 	}
-	nudge(w.wanted)
+	local.Nudge(w.wanted)
 	now, generation, forwarding := time.Now(), balance.FirewallGeneration(), balance.Forwarding()
 	if now.After(w.rests) && (generation != w.generation || forwarding != w.forwarding || now.After(w.due)) {
 		w.generation, w.forwarding = generation, forwarding

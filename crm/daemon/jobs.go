@@ -24,10 +24,10 @@ const (
 // jobService schedules jobs on the leader and runs this node's attempts.
 type jobService struct {
 	local.Node
-	lease            *watchdogLease
+	holdLease        func(context.Context) (release func(), ok bool) // of the watchdog
 	stateDir         string
 	runDir           string
-	secret           secretReader
+	secret           func(name string) (string, error)
 	leadership       func() *local.Leadership
 	order            local.OrderFunc
 	peer             local.PeerFunc
@@ -99,6 +99,7 @@ func (s *jobService) compareClocks(ctx context.Context) scheduler.Clock {
 	return scheduler.Agree(s.Name, time.Now(), ahead, time.UnixMilli(st.Jobs.Clock))
 }
 
+// newRunner returns the runner for this node's attempts.
 func (s *jobService) newRunner() *runner.Runner {
 	return runner.New(runner.Config{
 		Node: s.Name, RunDir: filepath.Join(s.runDir, "attempts"), OutputDir: filepath.Join(s.stateDir, "runs"),
@@ -128,7 +129,7 @@ func (s *jobService) runRunner(ctx context.Context) {
 func (s *jobService) syncRuns(ctx context.Context, boot uint64) bool {
 	st := s.Machine.State()
 	if len(st.Jobs.On(s.Name)) > 0 {
-		release, ok := s.lease.hold(ctx)
+		release, ok := s.holdLease(ctx)
 		if !ok {
 			return false
 		}

@@ -5,11 +5,14 @@ import (
 	"sync"
 	"time"
 
+	"github.com/holdfast-ha/holdfast/agents/postgres"
 	"github.com/holdfast-ha/holdfast/crm/api"
 	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
 	"github.com/holdfast-ha/holdfast/crm/internal/node/local"
 	"github.com/holdfast-ha/holdfast/crm/internal/service/db"
+	"github.com/holdfast-ha/holdfast/crm/internal/service/drbd/restore"
 	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/internal/datagate"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -25,13 +28,29 @@ type heardLags struct {
 	until time.Time
 }
 
-// lagService tracks the lag of database replicas.
+// Agent is the agent of a built-in database.
+type Agent interface {
+	datagate.Reader
+	Lags(resource string) map[string]postgres.Lag
+}
+
+// lagService tracks the lag of database replicas, and reads the positions of servers for 'crm db'.
 type lagService struct {
 	local.Node
-	agents *agentSet
-	peer   local.PeerFunc
+	agents   map[string]Agent // by type
+	restored *restore.Guard   // of DRBD volumes
+	peer     local.PeerFunc
 
 	lags sync.Map // heardLags by lagSource
+}
+
+// agentOf returns the agent of a built-in database, or nil.
+func (s *lagService) agentOf(resource string) Agent {
+	c := state.FindResource(s.Machine.State().Config.Policy, resource)
+	if !db.KeepsRecord(c) {
+		return nil
+	}
+	return s.agents[c.Type]
 }
 
 // Lags are those of a database's replicas, as the primary on a node has lately measured them.
@@ -46,21 +65,12 @@ func (s *lagService) Lags(resource, primary string) apitypes.Lags {
 }
 
 func (s *lagService) ownLags(resource string) apitypes.Lags {
-	c := state.FindResource(s.Machine.State().Config.Policy, resource)
-	if !db.KeepsRecord(c) {
+	agent := s.agentOf(resource)
+	if agent == nil {
 		return nil
 	}
-	measured := s.agents.databases.Lags
-	switch c.Type {
-	case "mariadb":
-		measured = s.agents.mariadb.Lags
-	case "mysql":
-		measured = s.agents.mysql.Lags
-	case "redis":
-		measured = s.agents.redis.Lags
-	}
 	lags := apitypes.Lags{}
-	for node, lag := range measured(resource) {
+	for node, lag := range agent.Lags(resource) {
 		lags[node] = apitypes.Lag{Bytes: lag.Bytes, Seconds: lag.Time.Seconds()}
 	}
 	return lags

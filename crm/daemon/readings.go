@@ -5,30 +5,14 @@ import (
 	"encoding/json"
 
 	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
-	"github.com/holdfast-ha/holdfast/crm/internal/node/local"
-	"github.com/holdfast-ha/holdfast/crm/internal/service/db"
-	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/internal/datagate"
 )
 
-// readingService reads the positions of database servers for 'crm db'.
-type readingService struct {
-	local.Node
-	agents *agentSet
-	peer   local.PeerFunc
-}
-
-// reader returns the agent of a built-in database, or nil.
-func (s readingService) reader(resource string) datagate.Reader {
-	c := state.FindResource(s.Machine.State().Config.Policy, resource)
-	if !db.KeepsRecord(c) {
-		return nil
-	}
-	return map[string]datagate.Reader{"postgres": s.agents.databases, "mariadb": s.agents.mariadb, "mysql": s.agents.mysql, "redis": s.agents.redis}[c.Type]
-}
+// drbdRecord is the name under which members read each other's [restore.Record]. No resource can have this name.
+const drbdRecord = "@drbd"
 
 // ReadDatabase asks a member, which may be this node.
-func (s readingService) ReadDatabase(ctx context.Context, node, resource string, req apitypes.ReadingRequest) (*datagate.Reading, error) {
+func (s *lagService) ReadDatabase(ctx context.Context, node, resource string, req apitypes.ReadingRequest) (*datagate.Reading, error) {
 	if node != s.Name {
 		client, err := s.peer(node)
 		if err != nil {
@@ -38,10 +22,10 @@ func (s readingService) ReadDatabase(ctx context.Context, node, resource string,
 		return client.ReadDatabase(ctx, resource, req)
 	}
 	if resource == drbdRecord {
-		text, err := json.Marshal(s.agents.restored.Record())
+		text, err := json.Marshal(s.restored.Record())
 		return &datagate.Reading{Lineage: string(text)}, err
 	}
-	agent := s.reader(resource)
+	agent := s.agentOf(resource)
 	if agent == nil {
 		return nil, apitypes.Errorf(apitypes.NoSuch, "there is no database %s", resource)
 	}
@@ -56,7 +40,7 @@ func (s readingService) ReadDatabase(ctx context.Context, node, resource string,
 }
 
 // Covers reports whether reading a of a database includes every write of reading b.
-func (s readingService) Covers(resource string, a, b datagate.Reading) bool {
-	agent := s.reader(resource)
+func (s *lagService) Covers(resource string, a, b datagate.Reading) bool {
+	agent := s.agentOf(resource)
 	return agent != nil && a.Position != "" && b.Position != "" && agent.Covers(a, b)
 }

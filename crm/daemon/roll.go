@@ -30,6 +30,7 @@ type rollService struct {
 	local.Node
 	stateDir         string
 	runDir           string
+	ownsMachine      bool // false in a demo or a test, which must not take its machine down
 	cluster          func() api.Cluster
 	locks            func(node string) []string
 	leadership       func() *local.Leadership
@@ -37,7 +38,7 @@ type rollService struct {
 	peer             local.PeerFunc
 	proposeWithRetry local.ProposeFunc
 	settle           func(context.Context, func(*inquiry.Answers))
-	guard            func(context.Context) (finish func() error) // see [commandGuard.begin]
+	guard            func(context.Context) (finish func() error) // protects the resources from a command
 
 	guarded  uint64   // the token of the latest command for which guard was called
 	finishes sync.Map // by token, the result of guard for each command that has not exited
@@ -176,7 +177,7 @@ func (s *rollService) rollOrder(st *state.State, step roll.Step) (runner.Order, 
 	switch {
 	case step == roll.Asking:
 		o.Words, o.Timeout = remoteexec.Shell(needsReboot), 5*time.Minute
-	case r.Reboots() && !s.ownsMachine():
+	case r.Reboots() && !s.ownsMachine:
 		return o, errors.New("this daemon is not the system daemon: it uses a different runtime directory")
 	case r.Reboots():
 		o.Words = remoteexec.Shell(reboot)
@@ -195,16 +196,13 @@ func isOurs(dir string) bool {
 	return err == nil && info.IsDir() && int(info.Sys().(*syscall.Stat_t).Uid) == os.Geteuid()
 }
 
-// ownsMachine is false in a demo or a test, which must not take its machine down.
-func (s *rollService) ownsMachine() bool { return s.runDir == DefaultConfig().RunDir }
-
 // sweepRollFiles removes the file of a roll that is over. One that no roll names may be for the next, so it gets a day.
 func (s *rollService) sweepRollFiles(r *roll.Roll) {
 	folders, _ := filepath.Glob(roll.Folders + "*") // the pattern is good
 	for _, dir := range folders {
 		info, err := os.Lstat(dir)
 		named, old := r != nil && filepath.Dir(r.File) == dir, err == nil && time.Since(info.ModTime()) > 24*time.Hour
-		if isOurs(dir) && (named && !r.Open() || !named && old && s.ownsMachine()) {
+		if isOurs(dir) && (named && !r.Open() || !named && old && s.ownsMachine) {
 			_ = os.RemoveAll(dir) // the next sweep tries again
 		}
 	}

@@ -3,6 +3,7 @@ package daemon
 import (
 	"context"
 
+	"github.com/holdfast-ha/holdfast/agents/balance"
 	"github.com/holdfast-ha/holdfast/crm/api"
 	"github.com/holdfast-ha/holdfast/crm/executor"
 	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
@@ -54,21 +55,20 @@ func (d *Daemon) local() local.Node {
 func (d *Daemon) newServices() {
 	node := d.local()
 	checker := func() precheck.Machine { return d.cfg.machine(d.name, d.agents.Lookup) }
-	d.files = &fileService{
-		Node: node, disk: d.cfg.delivery(d.name), secret: d.secret, cluster: d.Cluster, peer: d.peer,
-		proposeOnce: d.proposeOnce, looks: make(chan look),
-	}
+	d.files = newFiles(node, d.cfg.delivery(d.name), d.secret, d.Cluster, d.peer, d.proposeOnce)
 	d.jobs = &jobService{
-		lease: d.lease,
-		Node:  node, stateDir: d.cfg.StateDir, runDir: d.cfg.RunDir, secret: d.secret, leadership: d.led.Load,
+		holdLease: d.lease.hold,
+		Node:      node, stateDir: d.cfg.StateDir, runDir: d.cfg.RunDir, secret: d.secret, leadership: d.led.Load,
 		order: d.order, peer: d.peer, proposeWithRetry: d.proposeWithRetry,
 	}
 	d.rolls = &rollService{
 		Node: node, stateDir: d.cfg.StateDir, runDir: d.cfg.RunDir, cluster: d.Cluster, leadership: d.led.Load,
-		order: d.order, peer: d.peer, proposeWithRetry: d.proposeWithRetry, locks: d.locks.HeldOn,
+		order: d.order, peer: d.peer, proposeWithRetry: d.proposeWithRetry, locks: d.locks.HeldOn, ownsMachine: d.cfg.RunDir == DefaultConfig().RunDir,
 		settle: func(ctx context.Context, f func(*inquiry.Answers)) { ops.Settle(ctx, d, f) },
 	}
-	d.replication = &lagService{Node: node, agents: d.agents, peer: d.peer}
+	d.replication = &lagService{Node: node, restored: d.agents.restored, peer: d.peer, agents: map[string]Agent{
+		"postgres": d.agents.databases, "mariadb": d.agents.mariadb, "mysql": d.agents.mysql, "redis": d.agents.redis,
+	}}
 	d.sites = link.New(link.Config{Node: d, Joined: node.Joined, Member: d.peer, Secret: d.secret, Postgres: d.agents.databases, Log: d.log})
 	d.agents.databases.FollowSites(d.sites.Upstream)
 	d.metrics = &metricsService{
@@ -88,12 +88,9 @@ func (d *Daemon) newServices() {
 		Node: node, past: d.machine.past, member: d.member, alerts: d.alerts, spawn: d.work.Go, takeoverFailed: d.takeoverFailed,
 		proposeOnce: d.proposeOnce,
 	}
-	d.firewall = &firewallService{
-		Node: node, net: d.net, balance: d.agents.balance, spawn: d.work.Go, publishFaults: d.publishFaults,
-		watch: firewallWatch{wanted: make(chan struct{}, 1)},
-	}
+	d.firewall = newFirewall(node, d.net, d.agents.balance, d.work.Go, d.publishFaults)
 	d.balancing = &balancingService{
-		Node: node, balance: d.agents.balance, firewall: d.firewall, proposeOnce: d.proposeOnce,
+		Node: node, balance: d.agents.balance, firewall: d.firewall, peer: d.peer, proposeOnce: d.proposeOnce,
 		publishFaults: d.publishFaults,
 	}
 	d.outlook = &outlook.Cache{Node: d, Guard: func(compute func()) { _ = d.machine.defects.catch("the policy engine", compute) }}
@@ -121,13 +118,18 @@ var _ backend.Provider = (*Daemon)(nil)
 func (d *Daemon) Services() backend.Services {
 	return backend.Services{
 		Store: d.store, Etcd: d.coordination, ZooKeeper: d.coordination, Locks: d.locks, Files: d.files, Jobs: d.jobs, Rolls: d.rolls,
-		Metrics: d.metrics.gauge, Replication: d.replication, Databases: readingService{d.replication.Node, d.agents, d.peer},
+		Metrics: d.metrics.gauge, Replication: d.replication, Databases: d.replication,
 		Members: d, Reports: d, Audit: d, Credentials: d,
 		Telemetry: d.telemetry, Sites: d.sites, Addresses: d.readdress, Clients: d.agents.vip, Outlooks: d.outlook,
 	}
 }
 
 // The following methods are part of the released Go API.
+
+// Directed asks the director of a virtual server, which may be this node, for its servers.
+func (d *Daemon) Directed(ctx context.Context, node, resource string, index uint64) (*balance.Status, error) {
+	return d.balancing.Directed(ctx, node, resource, index)
+}
 
 // Deliver asks a member about its files and secrets.
 func (d *Daemon) Deliver(ctx context.Context, node string, req apitypes.DeliveryRequest) (*apitypes.DeliveryAnswer, error) {

@@ -1,6 +1,8 @@
 // Package lists provides generic helpers that derive one slice from another. An empty result is nil.
 package lists
 
+import "fmt"
+
 // Map returns what convert makes of each item, in order.
 func Map[T, U any](list []T, convert func(T) U) []U {
 	if len(list) == 0 {
@@ -23,3 +25,14 @@ func Filter[S ~[]T, T any](list S, keep func(T) bool) S {
 	}
 	return out
 }
+
+// Only returns the element of a list that has exactly one, and the zero value otherwise.
+func Only[T any](list []T) (only T) {
+	if len(list) == 1 {
+		return list[0]
+	}
+	return only
+}
+
+// Strings returns the text of each item, in order.
+func Strings[T fmt.Stringer](list []T) []string { return Map(list, T.String) }

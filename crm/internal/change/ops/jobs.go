@@ -14,10 +14,6 @@ import (
 	"github.com/holdfast-ha/holdfast/internal/plain"
 )
 
-// maxAsking is how many requests for runs a node has in the log at a time. The others wait, so a flood of
-// them never stands between a failover and the disk.
-const maxAsking = 8
-
 // Jobs lists the jobs. Without a majority it answers with what this node has.
 func (r *Request) Jobs() ([]apitypes.Job, error) {
 	st, fresh := backend.Fresh(r.Ctx, r.backend)

@@ -25,6 +25,10 @@ const (
 	maxChanges  = 1000             // on their way through one node at the same time
 )
 
+// maxAsking is how many requests for runs a node has in the log at a time. The others wait, so a flood of
+// them never stands between a failover and the disk.
+const maxAsking = 8
+
 // Service carries out the requests that reach one node.
 type Service struct {
 	Catalog *backend.Catalog
@@ -42,7 +46,7 @@ type Service struct {
 	planned  checked // the last one that has passed as a plan
 	delayed  dampener
 	changing chan struct{} // one value for each change on its way
-	asking   chan struct{} // the same for requests for runs
+	asking   chan struct{} // one value for each pending request for a run of a job
 }
 
 // New makes the service of a node. Waits end when ended is closed.
@@ -84,6 +88,7 @@ func (s *Service) catchUp(ctx context.Context) error {
 	return s.backend.Sync(ctx)
 }
 
+// world returns the inputs of a preview other than the state.
 func (s *Service) world() preview.World {
 	w := preview.World{Cluster: s.backend.Cluster(), Now: time.Now()}
 	if locks := backend.ServicesOf(s.backend).Locks; locks != nil {

@@ -21,7 +21,7 @@ type Question struct {
 	Timeout  time.Duration     `json:"timeout"`
 
 	take  func(Answer) // what the asking round does with the answer
-	aside bool         // a trial that does not report checks which the node can not make
+	aside bool         `json:"-"` // marks a trial that does not report the checks which the node cannot run
 }
 
 // runsElsewhere is what the Meta of a question says ("true") when another node runs the

@@ -29,9 +29,9 @@ type Round struct {
 	order []string         // of the cases, as configured
 
 	places map[string][]string // the nodes that may run a resource, by its configured name
-	state  *state.State
-	jobs   jobstate.Book  // after the change; AskForJobs sets it
-	after  *policy.Config // of a change
+	state  *state.State        // before the change
+	jobs   jobstate.Book       // after the change; AskForJobs sets it
+	after  *policy.Config      // of a change
 	now    time.Time
 
 	judges  []func() finding.List // of the questions other than validations, called once the answers are in

@@ -18,6 +18,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/finding"
 	"github.com/holdfast-ha/holdfast/crm/internal/language/lint"
 	"github.com/holdfast-ha/holdfast/crm/internal/observe/health"
+	"github.com/holdfast-ha/holdfast/internal/lists"
 )
 
 // Doctor is "crm doctor".
@@ -192,7 +193,7 @@ func unsafeIn(st *api.Status) finding.List {
 	if st.Options.NoMajority {
 		found = append(found, faults(lint.MajorityIgnored, "loss of quorum is ignored")...)
 	}
-	return slices.Concat(found, faults(health.Unfenceable, st.Unprotected...), faults(health.DeviceWrong, stringsOf(st.FenceDoubts)...))
+	return slices.Concat(found, faults(health.Unfenceable, st.Unprotected...), faults(health.DeviceWrong, lists.Strings(st.FenceDoubts)...))
 }
 
 // withCodes makes findings of the nodes' ailments, which travel as sentences. Those that are known keep their codes.

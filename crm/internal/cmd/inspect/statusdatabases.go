@@ -9,13 +9,14 @@ import (
 
 	"github.com/holdfast-ha/holdfast/crm/api"
 	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
+	"github.com/holdfast-ha/holdfast/internal/lists"
 	"github.com/holdfast-ha/holdfast/internal/plain"
 )
 
 // replicationLines has an item for each database that runs: a headline, and a table of its instances.
 func replicationLines(st *api.Status) (out []string) {
 	if len(st.Databases) == 0 { // an older daemon has only the headlines
-		return stringsOf(st.Replication)
+		return lists.Strings(st.Replication)
 	}
 	for _, d := range st.Databases {
 		if !slices.ContainsFunc(d.Instances, func(i apitypes.Instance) bool { return i.State != apitypes.InstanceStopped }) {

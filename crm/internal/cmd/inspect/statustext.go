@@ -12,6 +12,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/fleet/rollview"
 	"github.com/holdfast-ha/holdfast/crm/render"
 	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/internal/lists"
 	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 	"github.com/holdfast-ha/holdfast/policy"
 )
@@ -85,7 +86,7 @@ func statusText(st *api.Status, v *statusView, color bool) (string, error) {
 	if v.has("attributes") {
 		s.list("Node Attributes", attributeLines(st))
 	}
-	s.list("Being Removed", stringsOf(st.Removing))
+	s.list("Being Removed", lists.Strings(st.Removing))
 	s.list("Manual Rules", manualLines(st))
 	s.list("Warnings", warningLines(st))
 	return b.String(), nil
@@ -270,13 +271,6 @@ func warningLines(st *api.Status) []string {
 			text = pos + ": " + text
 		}
 		out = append(out, text)
-	}
-	return out
-}
-
-func stringsOf[T fmt.Stringer](list []T) (out []string) {
-	for _, x := range list {
-		out = append(out, x.String())
 	}
 	return out
 }

@@ -17,6 +17,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/observe/health/report"
 	"github.com/holdfast-ha/holdfast/crm/internal/service/lb"
 	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/internal/lists"
 	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 	"github.com/holdfast-ha/holdfast/policy"
 )
@@ -186,7 +187,7 @@ func objections(b *report.Builder) {
 		if i := slices.IndexFunc(b.Out.VirtualServers, func(vs apitypes.VirtualServer) bool { return o.StopsOn(vs.Resource, vs.Director) }); i >= 0 {
 			b.Critical(code, "%s", o).About(b.Out.VirtualServers[i].Resource, o.Node)
 		} else if len(o.Resources) == 0 || !slices.ContainsFunc(lacksOf(b.State, o.Node, o.Resources[0]), sameCause) {
-			b.Warn(code, "%s", o).About(only(o.Resources), o.Node)
+			b.Warn(code, "%s", o).About(lists.Only(o.Resources), o.Node)
 		}
 	}
 }
@@ -205,7 +206,7 @@ func failedServers(b *report.Builder) {
 	for _, vs := range b.Out.VirtualServers {
 		name := vs.Resource
 		if vs.Outdated && slices.ContainsFunc(b.Out.Resources, func(r apitypes.Resource) bool { return unmanagedIn(r, name) }) {
-			b.Warn(Deferred, "a change to %s is deferred until its maintenance ends; 'crm lb %[1]s' shows the servers in use", name).About(name, "")
+			b.Warn(report.Deferred, "a change to %s is deferred until its maintenance ends; 'crm lb %[1]s' shows the servers in use", name).About(name, "")
 		}
 		if failed := failedOf(vs); len(failed) == 1 {
 			b.Warn(ServerFailed, "server %s of %s has failed: %s", failed[0].Name, name, failed[0].Reason).About(name, "").WithSince(lookup.Time(failed[0].Since))
@@ -250,7 +251,7 @@ func untiedVirtualServers(b *report.Builder) {
 			if len(vip.Children) > 0 || !slices.Contains(lb.AddressesOf(vip), address.String()) {
 				return
 			}
-			here, there := only(mapkeys.Sorted(b.State.Instances(vs.ID))), only(mapkeys.Sorted(b.State.Instances(vip.ID)))
+			here, there := lists.Only(mapkeys.Sorted(b.State.Instances(vs.ID))), lists.Only(mapkeys.Sorted(b.State.Instances(vip.ID)))
 			if here != "" && there != "" && here != there && !tied(c, vs.ID, vip.ID) {
 				b.Critical(Untied, "%s is unreachable, because it runs on %s while its address %s is on %s: add 'with = [%s]' to the virtual server", vs.ID, here, address, there, vip.ID).About(vs.ID, here)
 			}

@@ -5,6 +5,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/crm/internal/decide"
 	"github.com/holdfast-ha/holdfast/crm/internal/finding"
+	"github.com/holdfast-ha/holdfast/crm/internal/observe/health/report"
 )
 
 // The codes of the cluster and its quorum.
@@ -82,7 +83,7 @@ const (
 	ClusterMaintenance  finding.Code = "cluster-in-maintenance"
 	NodeMaintenance     finding.Code = "node-in-maintenance"
 	ResourceMaintenance finding.Code = "resource-in-maintenance"
-	Deferred            finding.Code = "change-waits"
+	Deferred                         = report.Deferred
 	UnmanagedStopped    finding.Code = "unmanaged-stopped"
 	UnmanagedUnserved   finding.Code = "unmanaged-unserved"
 	FollowerApart       finding.Code = "follower-apart"

@@ -15,6 +15,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/fencing"
 	"github.com/holdfast-ha/holdfast/fencing/builtin/watchdogonly"
+	"github.com/holdfast-ha/holdfast/internal/lists"
 	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 )
 
@@ -90,19 +91,11 @@ func unfenceable(b *report.Builder) {
 	}
 	members := slices.DeleteFunc(mapkeys.Sorted(b.State.Nodes), func(name string) bool { return b.State.Nodes[name].Phase == state.PhaseDown })
 	for _, e := range b.Decision.Exposed(members) {
-		b.Warn(Unfenceable, "%s", e.Text).On(only(e.Nodes))
+		b.Warn(Unfenceable, "%s", e.Text).On(lists.Only(e.Nodes))
 	}
 	for _, e := range b.Decision.NotYetProtected(members) {
-		b.Warn(DeviceStarting, "no fence device for %s has answered yet: %s is being started", strings.Join(e.Nodes, ", "), strings.Join(e.Devices, ", ")).On(only(e.Nodes))
+		b.Warn(DeviceStarting, "no fence device for %s has answered yet: %s is being started", strings.Join(e.Nodes, ", "), strings.Join(e.Devices, ", ")).On(lists.Only(e.Nodes))
 	}
-}
-
-// only is the name in a list of one. A finding about several nodes has no subject.
-func only(names []string) string {
-	if len(names) != 1 {
-		return ""
-	}
-	return names[0]
 }
 
 // unarmedWatchdogs finds the nodes that only their watchdog could fence, and whose watchdog is not armed.
@@ -214,7 +207,7 @@ func fenceTrials(b *report.Builder) {
 	}
 	for _, what := range mapkeys.Sorted(late) {
 		test := "crm fence test " + late[what][0]
-		b.Warn(Untested, "fencing of %s %s: %s (this queries the devices, and switches nothing off)", strings.Join(late[what], ", "), what, test).On(only(late[what])).WithFix(test)
+		b.Warn(Untested, "fencing of %s %s: %s (this queries the devices, and switches nothing off)", strings.Join(late[what], ", "), what, test).On(lists.Only(late[what])).WithFix(test)
 	}
 }
 

@@ -13,6 +13,9 @@ import (
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
+// Deferred is the code of a change that waits for the end of a maintenance. Checks of several packages report it.
+const Deferred finding.Code = "change-waits"
+
 // Builder holds the inputs of one status report, and the report itself.
 type Builder struct {
 	State     *state.State
