@@ -10,6 +10,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/node/backend"
 	"github.com/holdfast-ha/holdfast/crm/internal/observe/health"
 	"github.com/holdfast-ha/holdfast/crm/internal/observe/timeline"
+	"github.com/holdfast-ha/holdfast/crm/internal/service/lb/lbhealth"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/internal/nearest"
 )
@@ -180,7 +181,7 @@ func NewCatalog(source AgentSource) *Catalog { return backend.NewCatalog(source)
 func Documents(set config.Set) []state.Document { return apitypes.Documents(set) }
 
 // ObjectionsText is the value of [ObjectionsAttribute].
-func ObjectionsText(all []balance.Objection) string { return health.ObjectionsText(all) }
+func ObjectionsText(all []balance.Objection) string { return lbhealth.ObjectionsText(all) }
 
 // DescribeStrays returns a warning for each copy that runs on a node although the cluster did not start it there.
 func DescribeStrays(st *state.State, node string, remedies map[string]string) []string {

@@ -10,6 +10,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
 	"github.com/holdfast-ha/holdfast/crm/internal/change/ops"
 	"github.com/holdfast-ha/holdfast/crm/internal/node/backend"
+	"github.com/holdfast-ha/holdfast/crm/internal/service/lb/lbops"
 )
 
 // Metrics is the cluster as the daemon sees it, and the figures of its own node, in the text format of Prometheus.
@@ -70,7 +71,7 @@ func (s *Server) getMetrics(r *http.Request) (any, error) {
 func (s *Server) metrics(ctx context.Context) []byte {
 	st := *s.Feed().Status()
 	if len(st.VirtualServers) > 0 {
-		if counted, err := (&ops.Request{Service: s.ops, Ctx: ctx}).VirtualServers(""); err == nil {
+		if counted, err := lbops.VirtualServers((&ops.Request{Service: s.ops, Ctx: ctx}), ""); err == nil {
 			st.VirtualServers = counted
 		}
 	}

@@ -9,6 +9,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/change/ops"
 	"github.com/holdfast-ha/holdfast/crm/internal/fleet/remoteexec"
 	"github.com/holdfast-ha/holdfast/crm/internal/observe/timeline"
+	"github.com/holdfast-ha/holdfast/crm/internal/service/lb/lbops"
 )
 
 // table is the API of a node, with who may use each route.
@@ -37,7 +38,7 @@ func (s *Server) table() []route {
 		{"POST /v1/nodes/{node}/{verb}", operate.withDryRun().by(nodeNeed), s.answer(s.once(withBody(s.postNode)))},
 		{"POST /v1/resources/{rsc}/{verb}", operate.withDryRun().by(s.resourceNeed), s.answer(s.once(withBody(s.postResource)))},
 		{"POST /v1/checks/{rsc}", operate.by(namedNeed), s.answer(named(s, "rsc", (*ops.Request).RunChecks))},
-		{"GET /v1/virtual-servers", look, s.answer(named(s, "resource", (*ops.Request).VirtualServers))},
+		{"GET /v1/virtual-servers", look, s.answer(named(s, "resource", lbops.VirtualServers))},
 		{"GET /v1/virtual-servers/{rsc}/local", look.orMember(), s.answer(s.getDirected)},
 		{"POST /v1/virtual-servers/{rsc}/{server}/{verb}", operate.withDryRun().by(namedNeed), s.answer(withBody(s.postServer))},
 		{"GET /v1/databases", look, s.answer(s.getDatabases)},
@@ -180,7 +181,7 @@ func (s *Server) getExplain(r *http.Request) (any, error) {
 }
 
 func (s *Server) getDirected(r *http.Request) (any, error) {
-	return s.request(r).Directed(r.PathValue("rsc"), r.URL.Query().Get("index"))
+	return lbops.Directed(s.request(r), r.PathValue("rsc"), r.URL.Query().Get("index"))
 }
 
 func (s *Server) postConfig(r *http.Request) (any, error) {
@@ -196,7 +197,7 @@ func (s *Server) postResource(r *http.Request, body ResourceRequest) (any, error
 }
 
 func (s *Server) postServer(r *http.Request, body ServerRequest) (any, error) {
-	return s.request(r).SetServer(r.PathValue("rsc"), r.PathValue("server"), r.PathValue("verb"), body)
+	return lbops.SetServer(s.request(r), r.PathValue("rsc"), r.PathValue("server"), r.PathValue("verb"), body)
 }
 
 func (s *Server) postLeave(r *http.Request) (any, error) { return s.request(r).Leave(flag(r, "force")) }

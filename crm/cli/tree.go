@@ -18,6 +18,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/setup"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/site"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/try"
+	"github.com/holdfast-ha/holdfast/crm/internal/service/lb/lbcmd"
 )
 
 // command is what stands directly below crm.
@@ -55,7 +56,7 @@ func tasks() []task {
 			{"db", database.DB},
 			{"site", site.Site},
 			{"job", job.Job},
-			{"lb", operate.LB},
+			{"lb", lbcmd.LB},
 			{"fence", operate.Fence},
 			{"drill", drill.Drill},
 		}},

@@ -128,8 +128,8 @@ func (d *Daemon) Cluster() api.Cluster {
 	now := time.Now()
 	c.FailureTimeoutMS, c.ClockOffset = v.FailureTimeout.Milliseconds(), v.ClockOffset(now)
 	c.Unfit, c.LostAlerts = d.lacks().Sentences(), d.alerts.lostAlerts.Warnings(time.Now())
-	c.Unmended, c.Stalled = d.balancing.unmended(), v.Quorum && d.stall.lasts(time.Now())
-	c.ShutOut, c.StoreFaults = d.firewall.shutOut(v), d.coordination.faults()
+	c.Unmended, c.Stalled = d.balancing.Unmended(), v.Quorum && d.stall.lasts(time.Now())
+	c.ShutOut, c.StoreFaults = d.firewall.ShutOut(v), d.coordination.faults()
 	c.Defects = d.machine.defects.faults()
 	if target := d.offTarget(); target != "" {
 		c.Defects = append(c.Defects, fault.Fault{Code: fault.PendingOff, Object: target, Text: "its request to power off " + target + " may still take effect"})

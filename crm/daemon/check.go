@@ -18,6 +18,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/change/precheck"
 	"github.com/holdfast-ha/holdfast/crm/internal/finding"
 	"github.com/holdfast-ha/holdfast/crm/internal/fleet/delivery"
+	"github.com/holdfast-ha/holdfast/crm/internal/service/lb/lbcheck"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/membership/core"
 	"github.com/holdfast-ha/holdfast/policy"
@@ -125,8 +126,8 @@ func (c Config) machine(node string, lookup func(agents.Spec) (agents.Agent, err
 }
 
 var featureAnswers = map[precheck.Kind]func(context.Context, precheck.Machine, precheck.Question) precheck.Answer{
-	precheck.AskFirewall: precheck.ExamineFirewall,
-	precheck.AskPorts:    precheck.TakenPorts,
+	precheck.AskFirewall: lbcheck.ExamineFirewall,
+	precheck.AskPorts:    lbcheck.TakenPorts,
 	precheck.AskJob:      precheck.JobLacks,
 	precheck.AskFile:     precheck.TryFile,
 }

@@ -11,6 +11,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/holdfast-ha/holdfast/agents/balance"
+	"github.com/holdfast-ha/holdfast/crm/internal/service/lb/lbservice"
 	"github.com/holdfast-ha/holdfast/crm/internal/service/reach"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/membership/core"
@@ -31,7 +32,7 @@ func (d *Daemon) cutOffFrom(m core.MemberView) bool {
 		drops = balance.StreamsCutOff
 	}
 	checks := map[string]func() bool{
-		"its firewall drops the cluster's packets": func() bool { return drops(linksBetween(addresses[d.name], addresses[m.Name])) },
+		"its firewall drops the cluster's packets": func() bool { return drops(lbservice.LinksBetween(addresses[d.name], addresses[m.Name])) },
 		"a link has no carrier": func() bool {
 			carrier, err := carrierByAddress()
 			return err == nil && lacksCarrier(carrier, addresses[d.name], s.Nodes[d.name])

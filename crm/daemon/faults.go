@@ -43,7 +43,7 @@ func (d *Daemon) atBoot() fault.List {
 
 // ownFaults are all that this node finds wrong with itself now, but for single links.
 func (d *Daemon) ownFaults(s *state.State) fault.List {
-	c, out := d.Cluster(), slices.Concat(d.lacks(), d.atBoot(), d.readiness.faults.list().Of(fault.Hazards...), d.balancing.faults(), d.scans.strays.faults(fault.Stray), d.scans.asides.faults(fault.MountedAside))
+	c, out := d.Cluster(), slices.Concat(d.lacks(), d.atBoot(), d.readiness.faults.list().Of(fault.Hazards...), d.balancing.Faults(), d.scans.strays.faults(fault.Stray), d.scans.asides.faults(fault.MountedAside))
 	add := func(code finding.Code, texts ...string) {
 		for _, text := range texts {
 			if text != "" {

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/crm/internal/node/local"
+	"github.com/holdfast-ha/holdfast/crm/internal/service/lb/lbservice"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/membership/core"
 )
@@ -109,7 +110,7 @@ type resultService struct {
 	local.Node
 	propose   func(context.Context, state.Command) (state.Outcome, error)
 	scans     *scanService
-	balancing *balancingService
+	balancing *lbservice.Service
 
 	reports chan reported
 }
@@ -120,7 +121,7 @@ func (s *resultService) report(ctx context.Context, r state.Result) (uint64, err
 	if err := s.scans.publishAside(ctx, r.Resource); err != nil {
 		return 0, err
 	}
-	s.balancing.publish(ctx, r)
+	s.balancing.Publish(ctx, r)
 	if together := (state.Command{Results: &state.Results{r}}); together.TooNew(s.View().Format) != nil {
 		return s.proposeResults(ctx, state.Command{Result: &r})
 	}

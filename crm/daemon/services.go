@@ -15,6 +15,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/node/local"
 	"github.com/holdfast-ha/holdfast/crm/internal/node/readdress"
 	"github.com/holdfast-ha/holdfast/crm/internal/observe/telemetry"
+	"github.com/holdfast-ha/holdfast/crm/internal/service/lb/lbservice"
 	"github.com/holdfast-ha/holdfast/crm/internal/sites/link"
 	"github.com/holdfast-ha/holdfast/crm/internal/store/zkserve"
 )
@@ -33,8 +34,8 @@ type services struct {
 	history      *historyService
 	alerts       *alertService
 	quorumEvents *quorumEventService
-	firewall     *firewallService
-	balancing    *balancingService
+	firewall     *lbservice.Firewall
+	balancing    *lbservice.Service
 	addresses    *addressService
 	outlook      *outlook.Cache
 	pings        *pingService
@@ -88,10 +89,10 @@ func (d *Daemon) newServices() {
 		Node: node, past: d.machine.past, member: d.member, alerts: d.alerts, spawn: d.work.Go, takeoverFailed: d.takeoverFailed,
 		proposeOnce: d.proposeOnce,
 	}
-	d.firewall = newFirewall(node, d.net, d.agents.balance, d.work.Go, d.publishFaults)
-	d.balancing = &balancingService{
-		Node: node, balance: d.agents.balance, firewall: d.firewall, peer: d.peer, proposeOnce: d.proposeOnce,
-		publishFaults: d.publishFaults,
+	d.firewall = lbservice.NewFirewall(node, d.net, d.agents.balance, d.work.Go, d.publishFaults)
+	d.balancing = &lbservice.Service{
+		Node: node, Balance: d.agents.balance, Firewall: d.firewall, Peer: d.peer, ProposeOnce: d.proposeOnce,
+		PublishFaults: d.publishFaults,
 	}
 	d.outlook = &outlook.Cache{Node: d, Guard: func(compute func()) { _ = d.machine.defects.catch("the policy engine", compute) }}
 	d.addresses = &addressService{Node: node, member: d.member, vip: d.agents.vip}

@@ -17,6 +17,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/fault"
 	"github.com/holdfast-ha/holdfast/crm/internal/finding"
 	"github.com/holdfast-ha/holdfast/crm/internal/node/local"
+	"github.com/holdfast-ha/holdfast/crm/internal/service/lb/lbservice"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/internal/plain"
 	"github.com/holdfast-ha/holdfast/policy"
@@ -96,7 +97,7 @@ type scanService struct {
 	secret        secretReader
 	mounts        *filesystem.Agent
 	balance       *balance.Agent
-	firewall      *firewallService
+	firewall      *lbservice.Firewall
 	borrowed      func(resource string) bool // by the private cluster of a node without quorum
 	leftAlone     func(resource string) bool
 	proposeOnce   local.ProposeFunc
@@ -159,7 +160,7 @@ func (s *scanService) run(ctx context.Context) {
 		for _, device := range s.unfit.look(st, s.Name, s.lacksFor) {
 			s.probeAgain(ctx, device)
 		}
-		s.firewall.check()
+		s.firewall.Check()
 		s.publishFaults(ctx)
 	}
 }

@@ -20,7 +20,7 @@ func (r *Request) SetAddresses(req apitypes.AddressRequest) (*apitypes.Change, e
 	if err := r.catchUp(r.Ctx); err != nil {
 		return nil, err
 	}
-	cluster, service := r.backend.Cluster(), backend.ServicesOf(r.backend).Addresses
+	cluster, service := r.Backend.Cluster(), backend.ServicesOf(r.Backend).Addresses
 	current := cluster.Addresses()
 	wanted, err := req.Resolve(current)
 	if err != nil {

@@ -29,7 +29,7 @@ const rehearsalBudget = 3000
 // advise writes the Fixes of an explanation. Where the rules refuse the advice, the node gets their reason instead.
 func (r *Request) advise(x *explain.Explanation, st *state.State, d *decide.Decision) {
 	x.Fixes = map[string][]string{}
-	general := &rehearsal{Extended: r.backend, state: st, decision: d}
+	general := &rehearsal{Extended: r.Backend, state: st, decision: d}
 	if texts, refusal := general.follow(r, x.Advice[""]); refusal != "" {
 		x.Stopped = append(x.Stopped, policy.Reason{Rule: "refused", Text: refusal})
 	} else if len(texts) > 0 {
@@ -112,7 +112,7 @@ func (h *rehearsal) hasOn(resource, node string) bool {
 // try has the rules judge a command. If they accept it, the cluster goes on to its outcome.
 func (h *rehearsal) try(r *Request, words []string, score string) (err error) {
 	words, h.judged = append(slices.Clone(words), "", ""), nil
-	imagined := &Request{Service: &Service{backend: h}, Ctx: r.Ctx, By: r.By, DryRun: true, rehearsal: h}
+	imagined := &Request{Service: &Service{Backend: h}, Ctx: r.Ctx, By: r.By, DryRun: true, rehearsal: h}
 	switch noun, verb, object := words[0], words[1], words[2]; {
 	case noun == "maintenance":
 		_, err = imagined.Maintenance(apitypes.MaintenanceRequest{Off: true})
@@ -138,7 +138,7 @@ func (h *rehearsal) try(r *Request, words []string, score string) (err error) {
 // rehearse is Submit for a rehearsal.
 func (r *Request) rehearse(ch Change) (*apitypes.Change, error) {
 	ch.Unasked = true
-	p, verdict, err := r.judge(r.backend.State(), ch, &inquiry.Answers{})
+	p, verdict, err := r.judge(r.Backend.State(), ch, &inquiry.Answers{})
 	if err != nil {
 		return nil, err
 	}

@@ -22,13 +22,13 @@ func (r *Request) Attribute(a apitypes.Attribute, latest bool) (apitypes.Attribu
 			return a, err
 		}
 	}
-	if a.Resource != "" && state.FindResource(r.backend.State().Config.Policy, a.Resource) == nil {
-		return a, backend.NoResource(r.backend.State(), a.Resource)
+	if a.Resource != "" && state.FindResource(r.Backend.State().Config.Policy, a.Resource) == nil {
+		return a, backend.NoResource(r.Backend.State(), a.Resource)
 	}
-	if latest || r.mayWait(a) && (!r.backend.Cluster().Quorum || r.delayed.isDue(a.Key())) {
+	if latest || r.mayWait(a) && (!r.Backend.Cluster().Quorum || r.delayed.isDue(a.Key())) {
 		a.Value = r.latestAttribute(a)
 	} else {
-		a.Value = attribute(r.backend.State(), a)
+		a.Value = attribute(r.Backend.State(), a)
 	}
 	return a, nil
 }
@@ -44,7 +44,7 @@ func (r *Request) SetAttribute(a apitypes.Attribute) (*apitypes.Change, error) {
 	}
 	a.DelayMS = atQuorum
 	answer, err := r.setAttribute(a)
-	if err != nil || !r.backend.Cluster().Quorum {
+	if err != nil || !r.Backend.Cluster().Quorum {
 		return answer, err
 	}
 	return r.delayed.awaitWrite(r.Ctx, a.Key(), answer)
@@ -86,7 +86,7 @@ const atQuorum = 1
 // scores in each monitor, and in the demotions and stops that a loss of quorum causes, and must not fail for that.
 // It holds only for this node's own state: what a node that is cut off says of others is outdated.
 func (r *Request) mayWait(a apitypes.Attribute) bool {
-	self := r.backend.Self()
+	self := r.Backend.Self()
 	a.DelayMS = atQuorum
 	return a.Node == self && checkDelay(a) == nil && r.Agent && !r.DryRun && !r.Keyed
 }
@@ -95,7 +95,7 @@ func (r *Request) setNow(a apitypes.Attribute) (*apitypes.Change, error) {
 	if same, err := r.isSo(r.Ctx, a); err != nil {
 		return nil, err
 	} else if same {
-		return &apitypes.Change{Index: r.backend.State().Index, Text: "nothing changes"}, nil
+		return &apitypes.Change{Index: r.Backend.State().Index, Text: "nothing changes"}, nil
 	}
 	cmd, text := attributeCommand(a)
 	ch := Change{Intent: guard.Intent{Verb: guard.Attribute}, Commands: []state.Command{cmd}, Object: a.Node, Text: text}
@@ -123,7 +123,7 @@ func sameValue(a, b *string) bool { return a == nil && b == nil || a != nil && b
 // isSo says whether an attribute already has the wanted value. This node may lag behind, so
 // it catches up first. Without a majority, its own copy of a transient attribute is trusted.
 func (s *Service) isSo(ctx context.Context, a apitypes.Attribute) (bool, error) {
-	same := func() bool { return sameValue(attribute(s.backend.State(), a), a.Value) }
+	same := func() bool { return sameValue(attribute(s.Backend.State(), a), a.Value) }
 	if !same() {
 		return false, nil
 	}

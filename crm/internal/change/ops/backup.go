@@ -17,11 +17,11 @@ import (
 )
 
 // Backup is what people have set in the cluster.
-func (r *Request) Backup() (*apitypes.Backup, error) { return r.backupOf(r.backend.State()) }
+func (r *Request) Backup() (*apitypes.Backup, error) { return r.backupOf(r.Backend.State()) }
 
 func (r *Request) backupOf(st *state.State) (*apitypes.Backup, error) {
 	r.Trail.Note(r.By, "made a backup")
-	c := r.backend.Cluster()
+	c := r.Backend.Cluster()
 	content, err := st.Saved().Snapshot()
 	if err != nil {
 		return nil, err
@@ -43,7 +43,7 @@ func (r *Request) Restore(b apitypes.Backup) (*apitypes.Change, error) {
 	if err != nil {
 		return nil, err
 	}
-	now := r.backend.State()
+	now := r.Backend.State()
 	c := candidate{Candidate: apitypes.Candidate{Base: now.Config.Version, Documents: saved.Config.Documents, Comment: "restored from " + b.String(), Secrets: b.Secrets}, restored: true}
 	if err := r.resolveSecrets(&c); err != nil {
 		return nil, err
@@ -77,7 +77,7 @@ func (r *Request) Restore(b apitypes.Backup) (*apitypes.Change, error) {
 		},
 	})
 	if err == nil {
-		change.Notes = slices.Concat(change.Notes, attributes, notJoinedYet(saved, now, b.ID != r.backend.Cluster().ID),
+		change.Notes = slices.Concat(change.Notes, attributes, notJoinedYet(saved, now, b.ID != r.Backend.Cluster().ID),
 			unknownPrimaries(omitted, waiting, dec.Policy, saved, now), notRestored(saved, now, dec.Policy), endedByRestore(saved, now, time.Now()))
 	}
 	return change, err

@@ -22,7 +22,7 @@ func (r *Request) secretNames(st *state.State) []string {
 
 // BackupWithSecrets is [Request.Backup] with the values of the secrets.
 func (r *Request) BackupWithSecrets() (*apitypes.Backup, error) {
-	st := r.backend.State()
+	st := r.Backend.State()
 	b, err := r.backupOf(st)
 	if err != nil {
 		return nil, err

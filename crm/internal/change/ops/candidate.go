@@ -64,7 +64,7 @@ func (s *Service) read(ctx context.Context, c *candidate) (*config.Decoded, conf
 
 // otherCluster warns when a cluster block first names another cluster: the files may be meant for that one.
 func (s *Service) otherCluster(set config.Set, dec *config.Decoded) config.Diagnostics {
-	named, own := dec.Cluster, s.backend.Cluster().Name
+	named, own := dec.Cluster, s.Backend.Cluster().Name
 	if named.Name == "" || named.Name == own || named.Name == s.decodeInForce().Cluster.Name {
 		return nil
 	}
@@ -77,8 +77,8 @@ func (s *Service) otherCluster(set config.Set, dec *config.Decoded) config.Diagn
 // problems are what the policy engine says of a candidate. A first loop of orders refuses it, unless it is
 // forced: the services in the loop run on, and none of them is recovered any more.
 func (s *Service) problems(c *candidate, next *policy.Config) []policy.Problem {
-	found := policy.Check(withMembers(next, backend.KnownNodes(s.backend)))
-	st := s.backend.State()
+	found := policy.Check(withMembers(next, backend.KnownNodes(s.Backend)))
+	st := s.Backend.State()
 	if c.Force || c.restored || c.All || st.Config.Version == 0 || len(policy.OrderLoops(st.Config.Policy)) > 0 {
 		return found
 	}
@@ -92,7 +92,7 @@ func (s *Service) problems(c *candidate, next *policy.Config) []policy.Problem {
 
 // command is the change that a candidate asks for.
 func (s *Service) command(ctx context.Context, c *candidate) (state.Command, *config.Decoded, config.Diagnostics, error) {
-	now := s.backend.State().Config
+	now := s.Backend.State().Config
 	dec, diags, err := s.read(ctx, c)
 	if err != nil {
 		return state.Command{}, nil, nil, err
@@ -121,10 +121,10 @@ func (s *Service) command(ctx context.Context, c *candidate) (state.Command, *co
 		Jobs: lists.Map(dec.Jobs, func(j config.Job) jobstate.Spec { return j.Spec }), Files: config.FileSpecs(dec.Files),
 	}
 	change.Secrets = newSecretIDs(c)
-	change.Part(s.backend.State())
+	change.Part(s.Backend.State())
 	change.Parted = health.PartedAfter(&now, dec.Policy)
 	cmd := state.Command{SetConfig: change}
-	cmd.Fit(s.backend.Cluster().Format) // so that a plan shows what will happen
+	cmd.Fit(s.Backend.Cluster().Format) // so that a plan shows what will happen
 	return cmd, dec, diags, nil
 }
 
@@ -134,7 +134,7 @@ func (s *Service) failureTimeout(c config.Cluster) int64 {
 	if c.NamesTimeout {
 		return c.FailureTimeout.Milliseconds()
 	}
-	now, fresh := s.backend.State().Config.Cluster.FailureTimeoutMS, config.NewFailureTimeout.Milliseconds()
+	now, fresh := s.Backend.State().Config.Cluster.FailureTimeoutMS, config.NewFailureTimeout.Milliseconds()
 	if now == 0 || now == fresh || s.decodeInForce().Cluster.NamesTimeout {
 		return fresh
 	}
@@ -159,7 +159,7 @@ func withMembers(c *policy.Config, members []string) *policy.Config {
 
 // tooLarge reports the limits that a candidate passes. next is nil while it has not been read.
 func (s *Service) tooLarge(c *candidate, next *policy.Config) config.Diagnostics {
-	now := s.backend.State().Config
+	now := s.Backend.State().Config
 	size := limits.Of(next, len(c.Documents))
 	if c.restored { // earlier versions did not count the node blocks
 		size.Nodes = 0

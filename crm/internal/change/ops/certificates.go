@@ -37,7 +37,7 @@ func KeyHash(publicKeyInfo []byte) string {
 // Certificates lists the client certificates, with those just issued through another node.
 func (r *Request) Certificates() ([]apitypes.CertificateInfo, error) {
 	out := []apitypes.CertificateInfo{}
-	st, _ := backend.Fresh(r.Ctx, r.backend)
+	st, _ := backend.Fresh(r.Ctx, r.Backend)
 	for _, c := range st.Certificates {
 		out = append(out, grant.CertificateInfo(c))
 	}
@@ -73,7 +73,7 @@ func (r *Request) IssueCertificate(req apitypes.CertificateRequest) (*apitypes.I
 		return nil, err
 	}
 	var others []apitypes.CertificateInfo
-	all := r.backend.State().Certificates
+	all := r.Backend.State().Certificates
 	for _, key := range mapkeys.Sorted(all) {
 		if c := grant.CertificateInfo(all[key]); c.Name == record.Name && key != record.Key && c.State == "valid" {
 			others = append(others, c)
@@ -93,7 +93,7 @@ func (s *Service) checkCertificateRequest(req apitypes.CertificateRequest) (reco
 		return record, nil, apitypes.Errorf(apitypes.BadRequest, "a certificate can be valid for at most ten years")
 	}
 	roles := slices.Compact(slices.Sorted(slices.Values(req.Roles)))
-	if len(roles) == 0 && !s.backend.State().Config.Cluster.Coordination.HasClient(req.Name) {
+	if len(roles) == 0 && !s.Backend.State().Config.Cluster.Coordination.HasClient(req.Name) {
 		return record, nil, apitypes.Errorf(apitypes.BadRequest, "the certificate would grant nothing: give a role (look, operate, configure, all, site, acl_role), add %q to a space's clients, or set ZooKeeper's tls-port", req.Name)
 	}
 	if len(roles) > 16 {
@@ -152,7 +152,7 @@ func (r *Request) Revoke(req apitypes.RevokeRequest) (*apitypes.Change, error) {
 	if err := r.catchUp(r.Ctx); err != nil { // the name may have got another certificate
 		return nil, err
 	}
-	all := r.backend.State().Certificates
+	all := r.Backend.State().Certificates
 	var keys, named, already []string
 	for _, key := range mapkeys.Sorted(all) {
 		switch c := all[key]; {
@@ -164,7 +164,7 @@ func (r *Request) Revoke(req apitypes.RevokeRequest) (*apitypes.Change, error) {
 		}
 	}
 	if len(keys) == 0 && len(already) > 0 {
-		st := r.backend.State()
+		st := r.Backend.State()
 		return &apitypes.Change{Index: st.Index, Version: st.Config.Version, Text: "revoked already: " + strings.Join(already, ", ")}, nil
 	}
 	if len(keys) == 0 {

@@ -20,7 +20,7 @@ import (
 
 // Config is the configuration in force.
 func (r *Request) Config() (*apitypes.Configuration, error) {
-	c := r.backend.State().Config
+	c := r.Backend.State().Config
 	return &apitypes.Configuration{
 		ConfigInfo: versionInfo(c.Version, c.Author, c.Comment, c.At),
 		Documents:  slices.Clone(c.Documents),
@@ -29,12 +29,12 @@ func (r *Request) Config() (*apitypes.Configuration, error) {
 
 // Versions lists the versions that are kept, newest first.
 func (r *Request) Versions() ([]apitypes.ConfigInfo, error) {
-	st := r.backend.State()
+	st := r.Backend.State()
 	out := []apitypes.ConfigInfo{}
 	if c := st.Config; c.Version > 0 {
 		out = append(out, versionInfo(c.Version, c.Author, c.Comment, c.At))
 	}
-	older, err := timeline.OlderVersions(r.backend)
+	older, err := timeline.OlderVersions(r.Backend)
 	if err != nil {
 		return nil, err
 	}
@@ -50,11 +50,11 @@ func (r *Request) Version(number string) (*apitypes.Configuration, error) {
 	if err != nil {
 		return nil, apitypes.Errorf(apitypes.BadRequest, "%q is not a version number", number)
 	}
-	st := r.backend.State()
+	st := r.Backend.State()
 	if n == st.Config.Version {
 		return r.Config()
 	}
-	older, err := timeline.OlderVersions(r.backend)
+	older, err := timeline.OlderVersions(r.Backend)
 	if err != nil {
 		return nil, err
 	}
@@ -88,12 +88,12 @@ func (r *Request) Commit(req apitypes.Candidate, prune bool) (*apitypes.Change, 
 	if err := r.resolveSecrets(c); err != nil {
 		return nil, err
 	}
-	c.CheckOptions = apitypes.CheckOptions{Force: c.Force, Unasked: r.checked.has(questionsOf(c, r.backend.State()))}
+	c.CheckOptions = apitypes.CheckOptions{Force: c.Force, Unasked: r.checked.has(questionsOf(c, r.Backend.State()))}
 	ch, err := r.applying(c)
 	if err != nil {
 		return nil, err
 	}
-	ch.Prune, ch.Planned = prune || c.Force, r.planned.has(questionsOf(c, r.backend.State()))
+	ch.Prune, ch.Planned = prune || c.Force, r.planned.has(questionsOf(c, r.Backend.State()))
 	answer, err := r.Submit(ch)
 	if err == nil && answer.Changed {
 		answer.Text = "version " + strconv.FormatInt(answer.Version, 10) + " by " + r.By
@@ -120,7 +120,7 @@ func (r *Request) applying(c *candidate) (Change, error) {
 				return nil, err
 			}
 			answer, err := propose()
-			if st := r.backend.State(); err == nil && st.Config.Version == answer.Version {
+			if st := r.Backend.State(); err == nil && st.Config.Version == answer.Version {
 				r.declare(st, dec)
 			}
 			return answer, err
@@ -138,7 +138,7 @@ func (r *Request) applying(c *candidate) (Change, error) {
 // Plan says what a candidate would change and do.
 func (r *Request) Plan(req apitypes.Candidate) (plan *apitypes.Plan, err error) {
 	r.DryRun = true
-	c, from := &candidate{Candidate: req}, r.backend.State()
+	c, from := &candidate{Candidate: req}, r.Backend.State()
 	c.Base = from.Config.Version
 	var ch Change
 	if !c.Unchanged {
@@ -163,7 +163,7 @@ func (r *Request) Plan(req apitypes.Candidate) (plan *apitypes.Plan, err error) 
 }
 
 func (r *Request) planOf(c *candidate, ch Change) (*apitypes.Plan, error) {
-	key := questionsOf(c, r.backend.State())
+	key := questionsOf(c, r.Backend.State())
 	answer, err := r.Submit(ch)
 	if err != nil {
 		return nil, err
@@ -185,7 +185,7 @@ func (s *Service) olderLast(ctx context.Context, found config.Diagnostics, chang
 		return string(d.Severity) + " " + d.Title + " " + d.Text + " " + d.Context
 	}
 	known := map[string]bool{}
-	inForce := candidate{Candidate: apitypes.Candidate{Documents: s.backend.State().Config.Documents, CheckOptions: apitypes.CheckOptions{Unasked: true}}}
+	inForce := candidate{Candidate: apitypes.Candidate{Documents: s.Backend.State().Config.Documents, CheckOptions: apitypes.CheckOptions{Unasked: true}}}
 	if _, before, err := s.read(ctx, &inForce); err == nil {
 		for _, d := range before {
 			known[key(d)] = true

@@ -127,7 +127,7 @@ func (d *dampener) close() {
 
 // bootOf is 0 for a node that the cluster does not know.
 func (s *Service) bootOf(node string) uint64 {
-	if n := s.backend.State().Nodes[node]; n != nil {
+	if n := s.Backend.State().Nodes[node]; n != nil {
 		return n.Boot
 	}
 	return 0
@@ -140,7 +140,7 @@ func (s *Service) latestAttribute(a apitypes.Attribute) *string {
 	if w := s.delayed.pending[a.Key()]; w != nil && w.boot == s.bootOf(a.Node) {
 		return w.latest.Value
 	}
-	return attribute(s.backend.State(), a)
+	return attribute(s.Backend.State(), a)
 }
 
 func checkDelay(a apitypes.Attribute) error {
@@ -169,7 +169,7 @@ func (s *Service) postpone(a apitypes.Attribute, by string) (*apitypes.Change, e
 	if w := d.pending[key]; w != nil && w.boot != n.Boot {
 		d.dropLocked(key)
 	}
-	st := s.backend.State()
+	st := s.Backend.State()
 	same := d.pending[key] == nil && d.writing[key] == nil && sameValue(attribute(st, a), a.Value)
 	switch w := d.pending[key]; {
 	case d.closed:
@@ -253,15 +253,15 @@ func (s *Service) writeDue(ctx context.Context, key apitypes.Attribute, w *delay
 // Invariant: this node's own value is proposed until the outcome is known. An abandoned proposal could still
 // be applied, after a later value had been found to be current.
 func (s *Service) writeAttribute(ctx context.Context, a apitypes.Attribute, by string) error {
-	if err := s.catchUp(ctx); err != nil || sameValue(attribute(s.backend.State(), a), a.Value) {
+	if err := s.catchUp(ctx); err != nil || sameValue(attribute(s.Backend.State(), a), a.Value) {
 		return err
 	}
 	cmd, text := attributeCommand(a)
-	if cmd.By = by; a.Node != s.backend.Self() { // that node may reboot meanwhile
+	if cmd.By = by; a.Node != s.Backend.Self() { // that node may reboot meanwhile
 		_, err := s.propose(ctx, cmd, nil, a.Node, text)
 		return err
 	}
-	out, err := s.backend.Propose(ctx, cmd)
+	out, err := s.Backend.Propose(ctx, cmd)
 	switch {
 	case err != nil:
 		return err

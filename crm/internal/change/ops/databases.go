@@ -38,14 +38,14 @@ func (r *Request) ChangeDatabase(status func() *apitypes.Status, name, verb stri
 	if err := r.catchUp(r.Ctx); err != nil {
 		return nil, err
 	}
-	st, all := r.backend.State(), r.builtInDatabases(status())
+	st, all := r.Backend.State(), r.builtInDatabases(status())
 	at := slices.IndexFunc(all, func(d apitypes.Database) bool { return d.Resource == name })
 	switch {
 	case at < 0:
 		return nil, apitypes.Errorf(apitypes.NoSuch, "there is no database %s: see 'crm db status'", name)
 	case st.Nodes[req.Node] == nil:
-		return nil, backend.NoNode(r.backend, req.Node)
-	case r.backend.Cluster().Format < databaseFormat:
+		return nil, backend.NoNode(r.Backend, req.Node)
+	case r.Backend.Cluster().Format < databaseFormat:
 		return nil, notApplicable("'crm db %s' needs this release on all nodes: finish the upgrade first", verb)
 	}
 	s := r.surveyDatabase(all[at])
@@ -81,7 +81,7 @@ func (r *Request) rebuild(st *state.State, s surveyed, req apitypes.DatabaseRequ
 	}) {
 		verb = guard.Cleanup // the rules for a restart require a running instance
 	}
-	ch := ofResource(verb, name, apitypes.ResourceRequest{Node: req.Node, Force: req.Force},
+	ch := OfResource(verb, name, apitypes.ResourceRequest{Node: req.Node, Force: req.Force},
 		fmt.Sprintf("the data of %s on %s is set aside, and copied again from %s", name, req.Node, source),
 		askRebuild(name, req.Node, true), cleanup, state.Command{Restart: &state.Restart{Resource: name, Node: req.Node}})
 	ch.Carry = func(func() (*apitypes.Change, error)) (*apitypes.Change, error) { return r.carryRebuild(ch, req.Node) }
@@ -99,7 +99,7 @@ func (r *Request) carryRebuild(ch Change, node string) (answer *apitypes.Change,
 		if cmd.By = r.By; cmd.Restart != nil {
 			r.awaitReprobe(ctx, cmd.Restart.Resource, node)
 			r.Wait(ctx, answer.Index, cmd.Restart.Resource, func(apitypes.Event) error { return nil })
-			if n := r.backend.State().Nodes[node]; n == nil || n.Attributes[cmd.Restart.Resource+datagate.RebuildSuffix] == "" {
+			if n := r.Backend.State().Nodes[node]; n == nil || n.Attributes[cmd.Restart.Resource+datagate.RebuildSuffix] == "" {
 				break // a start has carried out the request
 			}
 		}
@@ -113,7 +113,7 @@ func (r *Request) carryRebuild(ch Change, node string) (answer *apitypes.Change,
 // awaitReprobe waits for the probe that follows the cleanup of a running instance. It is no part of a plan.
 func (r *Request) awaitReprobe(ctx context.Context, name, node string) {
 	for due := true; due && ctx.Err() == nil; {
-		changed, n := r.backend.Changed(), r.backend.State().Nodes[node]
+		changed, n := r.Backend.Changed(), r.Backend.State().Nodes[node]
 		due = n != nil && n.Phase == state.PhaseMember && slices.ContainsFunc(mapkeys.Sorted(n.History), func(id string) bool {
 			return state.BaseName(id) == name && n.History[id].Look && n.History[id].Last != nil
 		})

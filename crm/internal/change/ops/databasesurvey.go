@@ -30,7 +30,7 @@ func (r *Request) Databases(status *apitypes.Status) []apitypes.Database {
 }
 
 func (r *Request) builtInDatabases(status *apitypes.Status) []apitypes.Database {
-	config := r.backend.State().Config.Policy
+	config := r.Backend.State().Config.Policy
 	return lists.Filter(status.Databases, func(d apitypes.Database) bool {
 		return db.KeepsRecord(state.FindResource(config, d.Resource))
 	})
@@ -38,15 +38,15 @@ func (r *Request) builtInDatabases(status *apitypes.Status) []apitypes.Database 
 
 // ReadDatabase answers another member's question about this node's data.
 func (r *Request) ReadDatabase(name string, req apitypes.ReadingRequest) (*datagate.Reading, error) {
-	return r.readOn(r.backend.Self(), name, req)
+	return r.readOn(r.Backend.Self(), name, req)
 }
 
 func (r *Request) readOn(node, name string, req apitypes.ReadingRequest) (*datagate.Reading, error) {
-	service := backend.ServicesOf(r.backend).Databases
+	service := backend.ServicesOf(r.Backend).Databases
 	if service == nil {
 		return nil, apitypes.Errorf(apitypes.NotApplicable, "this daemon cannot query database servers")
 	}
-	if n := r.backend.State().Nodes[node]; node != r.backend.Self() && (n == nil || n.Phase != state.PhaseMember) {
+	if n := r.Backend.State().Nodes[node]; node != r.Backend.Self() && (n == nil || n.Phase != state.PhaseMember) {
 		return nil, apitypes.Errorf(apitypes.NotApplicable, "the node is offline")
 	}
 	ctx, cancel := context.WithTimeout(r.Ctx, readingLimit)
@@ -55,7 +55,7 @@ func (r *Request) readOn(node, name string, req apitypes.ReadingRequest) (*datag
 }
 
 func (r *Request) surveyDatabase(d apitypes.Database) surveyed {
-	st, services := r.backend.State(), backend.ServicesOf(r.backend)
+	st, services := r.Backend.State(), backend.ServicesOf(r.Backend)
 	s := surveyed{Database: d}
 	s.Instances = slices.Clone(d.Instances)
 	s.Covers = func(a, b datagate.Reading) bool {

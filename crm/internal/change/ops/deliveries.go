@@ -28,7 +28,7 @@ func (r *Request) deliver(st *state.State, nodes []string, req apitypes.Delivery
 		if st.Nodes[node].Phase != state.PhaseMember {
 			return delivered{node: node, err: errAway}
 		}
-		a, err := backend.Deliver(ctx, r.backend, node, req)
+		a, err := backend.Deliver(ctx, r.Backend, node, req)
 		if err != nil {
 			return delivered{node: node, err: err}
 		}

@@ -11,7 +11,7 @@ import (
 // Drafts includes what was just saved through another node. Without a majority it
 // answers with what this node has.
 func (r *Request) Drafts() ([]state.Draft, error) {
-	st, _ := backend.Fresh(r.Ctx, r.backend)
+	st, _ := backend.Fresh(r.Ctx, r.Backend)
 	drafts, out := st.Drafts, []state.Draft{}
 	for _, name := range mapkeys.Sorted(drafts) {
 		out = append(out, drafts[name])
@@ -24,7 +24,7 @@ func (r *Request) SetDraft(set state.SetDraft) (*apitypes.Change, error) {
 	cmd := state.Command{By: r.By, SetDraft: &set}
 	// A draft over the limits must not get into the log. Only the log judges the revision,
 	// since this node may lag.
-	if refused := state.Rehearse(r.backend.State(), cmd); refused != nil && (refused.Kind == state.Conflict || refused.Kind == state.Invalid) {
+	if refused := state.Rehearse(r.Backend.State(), cmd); refused != nil && (refused.Kind == state.Conflict || refused.Kind == state.Invalid) {
 		return nil, apitypes.FromRefusal(refused)
 	}
 	text := "saved the draft " + set.Name
@@ -36,7 +36,7 @@ func (r *Request) SetDraft(set state.SetDraft) (*apitypes.Change, error) {
 		Text: text, Already: "the draft " + set.Name + " has this text already" + nothingChanges,
 	})
 	if err == nil && !answer.Changed { // the index of the change is the draft's revision
-		answer.Index = r.backend.State().Drafts[set.Name].Revision
+		answer.Index = r.Backend.State().Drafts[set.Name].Revision
 	}
 	return answer, err
 }

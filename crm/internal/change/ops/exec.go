@@ -41,8 +41,8 @@ type Errands struct {
 
 // NewErrands also ends the commands that an earlier daemon has left.
 func NewErrands(s *Service, ask AskMember) *Errands {
-	x := &Errands{Service: s, ask: ask, dials: handshake.NewLimiter(), host: remoteexec.NewHost(s.backend.Self(), s.backend.Cluster().ID, s.log)}
-	if isDaemon := backend.ServicesOf(s.backend).Members != nil; isDaemon {
+	x := &Errands{Service: s, ask: ask, dials: handshake.NewLimiter(), host: remoteexec.NewHost(s.Backend.Self(), s.Backend.Cluster().ID, s.log)}
+	if isDaemon := backend.ServicesOf(s.Backend).Members != nil; isDaemon {
 		x.host.EndOrphans()
 	}
 	return x
@@ -56,7 +56,7 @@ func (x *Errands) Spread(r *Request, e remoteexec.Errand, content io.Reader, tel
 	if err := e.Check(); err != nil {
 		return apitypes.Errorf(apitypes.BadRequest, "%v", err)
 	}
-	from := groups.Source{State: x.backend.State(), Cluster: x.backend.Cluster()}
+	from := groups.Source{State: x.Backend.State(), Cluster: x.Backend.Cluster()}
 	if from.State.Config.Cluster.Fleet.Off {
 		return apitypes.Errorf(apitypes.NotApplicable, "running commands and copying files is disabled: %s", switchedOff)
 	}
@@ -72,7 +72,7 @@ func (x *Errands) Spread(r *Request, e remoteexec.Errand, content io.Reader, tel
 	if err := x.note(r.Ctx, e, nodes, from.Cluster.Quorum); err != nil {
 		first.Warning = "the command cannot be added to the audit log, and is recorded only in the journals of the nodes: " + err.Error()
 	}
-	t := &trip{Errands: x, errand: e, via: x.backend.Self(), members: from.Cluster.Members, tell: tell}
+	t := &trip{Errands: x, errand: e, via: x.Backend.Self(), members: from.Cluster.Members, tell: tell}
 	x.failed.Store(r.By, t.run(r.Ctx, first, content).Failed())
 	return nil
 }
@@ -86,7 +86,7 @@ func (x *Errands) Serve(r *Request, e remoteexec.Errand, content io.Reader, tell
 	defer cancel(nil)
 	go x.awaitLosses(ctx, map[string]context.CancelCauseFunc{r.By: cancel})
 	t := &trip{Errands: x, errand: e, via: r.By, tell: tell}
-	t.run(ctx, remoteexec.Progress{Nodes: []string{x.backend.Self()}}, content)
+	t.run(ctx, remoteexec.Progress{Nodes: []string{x.Backend.Self()}}, content)
 	return nil
 }
 
@@ -97,7 +97,7 @@ func (x *Errands) note(ctx context.Context, e remoteexec.Errand, nodes []string,
 	}
 	ctx, cancel := context.WithTimeout(ctx, recordLimit)
 	defer cancel()
-	switch out, err := x.backend.Propose(ctx, state.Command{By: e.Head().By, RecordExec: &state.RecordExec{What: e.Summary(), Nodes: nodeset.Fold(nodes)}}); {
+	switch out, err := x.Backend.Propose(ctx, state.Command{By: e.Head().By, RecordExec: &state.RecordExec{What: e.Summary(), Nodes: nodeset.Fold(nodes)}}); {
 	case err != nil:
 		return errors.New("a majority of the nodes is not responding")
 	case out.Refused != nil:
@@ -122,7 +122,7 @@ func (x *Errands) awaitLosses(ctx context.Context, cancels map[string]context.Ca
 		case <-ctx.Done():
 			return
 		case <-look.C:
-			for _, m := range x.backend.Cluster().Members {
+			for _, m := range x.Backend.Cluster().Members {
 				if cancel := cancels[m.Name]; cancel != nil && m.State == "lost" {
 					cancel(remoteexec.Ended(remoteexec.Unknown, "%s was lost during the request", m.Name))
 				}
@@ -154,7 +154,7 @@ func (t *trip) run(ctx context.Context, first remoteexec.Progress, content io.Re
 	others := map[string]context.CancelCauseFunc{}
 	for _, node := range first.Nodes {
 		ctx, cancel := context.WithCancelCause(ctx)
-		if node != t.backend.Self() {
+		if node != t.Backend.Self() {
 			others[node] = cancel
 		}
 		var share io.Reader
@@ -196,7 +196,7 @@ func (t *trip) pass(p remoteexec.Progress) {
 // visit returns soon after the deadline, even if the node's disk or daemon hangs.
 func (t *trip) visit(ctx context.Context, node string, content io.Reader, cancel context.CancelCauseFunc) remoteexec.Outcome {
 	var conn net.Conn
-	if node != t.backend.Self() { // the wait for a connection does not count against the timeout
+	if node != t.Backend.Self() { // the wait for a connection does not count against the timeout
 		var err error
 		if conn, err = t.dial(ctx, node); err != nil {
 			return remoteexec.Ended(remoteexec.Unreached, "%v", err)
@@ -211,7 +211,7 @@ func (t *trip) visit(ctx context.Context, node string, content io.Reader, cancel
 	if conn != nil {
 		return t.elsewhere(ctx, conn, content, tell)
 	}
-	if t.backend.State().Config.Cluster.Fleet.Off {
+	if t.Backend.State().Config.Cluster.Fleet.Off {
 		return remoteexec.Ended(remoteexec.Failed, switchedOff)
 	}
 	done := make(chan remoteexec.Outcome, 1)
@@ -251,7 +251,7 @@ func (t *trip) elsewhere(ctx context.Context, conn net.Conn, content io.Reader, 
 }
 
 func (t *trip) dial(ctx context.Context, node string) (net.Conn, error) {
-	members := backend.ServicesOf(t.backend).Members
+	members := backend.ServicesOf(t.Backend).Members
 	switch m := memberNamed(t.members, node); {
 	case members == nil:
 		return nil, errors.New("this daemon cannot query other members")

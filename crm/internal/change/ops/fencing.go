@@ -20,7 +20,7 @@ import (
 
 // fence asks for the fencing of a node. The controller picks the executor.
 func (r *Request) fence(name string, req apitypes.NodeRequest) (*apitypes.Change, error) {
-	if n := r.backend.State().Nodes[name]; n != nil && n.Fenced { // it may have rejoined without this node's knowledge
+	if n := r.Backend.State().Nodes[name]; n != nil && n.Fenced { // it may have rejoined without this node's knowledge
 		if err := r.catchUp(r.Ctx); err != nil {
 			return nil, err
 		}
@@ -29,12 +29,12 @@ func (r *Request) fence(name string, req apitypes.NodeRequest) (*apitypes.Change
 	if err != nil {
 		return nil, err
 	}
-	st := r.backend.State()
+	st := r.Backend.State()
 	if f := st.Fencing[name]; f != nil {
 		return nil, apitypes.Errorf(apitypes.Exists, "node %s is being fenced already (%s)", name, f.Reason)
 	}
 	left := n.Phase == state.PhaseDown
-	if left && n.Fenced && slices.ContainsFunc(r.backend.Cluster().Members, func(m apitypes.Member) bool { return m.Name == name && m.State == "up" && m.Boot == n.Boot }) {
+	if left && n.Fenced && slices.ContainsFunc(r.Backend.Cluster().Members, func(m apitypes.Member) bool { return m.Name == name && m.State == "up" && m.Boot == n.Boot }) {
 		return nil, apitypes.Errorf(apitypes.NotApplicable, "node %s is recorded as fenced, but still runs: reboot it manually, and try again when it is online", name)
 	}
 	if left && n.Fenced {
@@ -86,7 +86,7 @@ func (r *Request) takeOver(name string, req apitypes.NodeRequest, c apitypes.Clu
 	who := r.By
 	spec := fencing.Spec{ID: fencing.OpID("manual-" + name), Target: name, Boot: r.newestBoot(name), Action: fencing.Off}
 	word := fencing.ManualConfirm{Who: who, Typed: req.Typed, Forced: req.Forced}
-	receipt, err := fencing.ManualReceipt(spec, word, r.backend.Heartbeat(name), time.Now())
+	receipt, err := fencing.ManualReceipt(spec, word, r.Backend.Heartbeat(name), time.Now())
 	if err != nil {
 		return nil, unsafe(MayBeOn, name, "%v", err)
 	}
@@ -99,20 +99,20 @@ func (r *Request) takeOver(name string, req apitypes.NodeRequest, c apitypes.Clu
 	}
 	ctx, cancel := context.WithTimeout(r.Ctx, changeLimit)
 	defer cancel()
-	if err := r.backend.TakeOver(ctx, receipt, who, req.AcceptLoss); err != nil {
+	if err := r.Backend.TakeOver(ctx, receipt, who, req.AcceptLoss); err != nil {
 		return nil, unsafe(MayLoseChanges, name, "node %s cannot continue alone: %v", c.Self, err)
 	}
-	done.Index = r.backend.State().Index
+	done.Index = r.Backend.State().Index
 	return done, nil
 }
 
 // newestBoot is the last one that anybody here has heard of.
 func (s *Service) newestBoot(name string) uint64 {
 	boot := uint64(0)
-	if n := s.backend.State().Nodes[name]; n != nil {
+	if n := s.Backend.State().Nodes[name]; n != nil {
 		boot = n.Boot
 	}
-	for _, m := range s.backend.Cluster().Members {
+	for _, m := range s.Backend.Cluster().Members {
 		if m.Name == name {
 			boot = max(boot, m.Boot)
 		}
@@ -126,26 +126,26 @@ func (r *Request) confirmOff(name string, req apitypes.NodeRequest) (*apitypes.C
 	if err != nil {
 		return nil, err
 	}
-	if c := r.backend.Cluster(); !c.Quorum && c.Alone != "" {
+	if c := r.Backend.Cluster(); !c.Quorum && c.Alone != "" {
 		return r.takeOver(name, req, c)
 	}
 	if n.Phase != state.PhaseLost && len(n.Kept) == 0 {
-		if n.Phase == state.PhaseMember && name != r.backend.Self() && !r.backend.Cluster().Quorum {
-			return nil, apitypes.Errorf(apitypes.NotApplicable, "this node has no quorum, so it cannot record that %s is off: %s", name, r.backend.Cluster().WithoutQuorum())
+		if n.Phase == state.PhaseMember && name != r.Backend.Self() && !r.Backend.Cluster().Quorum {
+			return nil, apitypes.Errorf(apitypes.NotApplicable, "this node has no quorum, so it cannot record that %s is off: %s", name, r.Backend.Cluster().WithoutQuorum())
 		}
 		return nil, apitypes.Errorf(apitypes.NotApplicable, "node %s is not lost (state: %s), so no confirmation is needed", name, n.Phase)
 	}
 	// Invariant: nobody's word makes a machine off that is answering this very request.
-	if name == r.backend.Self() {
+	if name == r.Backend.Self() {
 		return nil, unsafe(MayBeOn, name, "cannot confirm that %s is off, because this command is running on that node; its resources would be started twice", name)
 	}
 	who := r.By
 	spec := fencing.Spec{ID: fencing.OpID("manual-" + name), Target: name, Boot: n.Boot, Action: fencing.Off}
-	if f := r.backend.State().Fencing[name]; f != nil {
+	if f := r.Backend.State().Fencing[name]; f != nil {
 		spec.ID = fencing.OpID(f.ID)
 	}
 	word := fencing.ManualConfirm{Who: who, Typed: req.Typed, Forced: req.Forced}
-	receipt, err := fencing.ManualReceipt(spec, word, r.backend.Heartbeat(name), time.Now())
+	receipt, err := fencing.ManualReceipt(spec, word, r.Backend.Heartbeat(name), time.Now())
 	if err != nil {
 		return nil, unsafe(MayBeOn, name, "%v", err)
 	}
@@ -167,7 +167,7 @@ func (s *Service) allSilent(ctx context.Context, others []string) error {
 	var asked sync.WaitGroup
 	for i, name := range others {
 		asked.Go(func() {
-			if how := s.backend.ProbeHost(ctx, name); how != "" {
+			if how := s.Backend.ProbeHost(ctx, name); how != "" {
 				found[i] = name + " is on: " + how + ". "
 			}
 		})
@@ -177,7 +177,7 @@ func (s *Service) allSilent(ctx context.Context, others []string) error {
 	if text == "" {
 		return nil
 	}
-	if a := s.backend.Cluster().Alone; a.Refused() {
+	if a := s.Backend.Cluster().Alone; a.Refused() {
 		return unsafe(MayBeOn, "", "%sNothing was recovered; %s", text, a)
 	}
 	return unsafe(MayBeOn, "", "%sNothing was recovered: switch off the running nodes, or find out why this node cannot form a quorum with them", text)
@@ -190,10 +190,10 @@ func (s *Service) silent(ctx context.Context, name string, word fencing.ManualCo
 	if word.Forced >= 2 {
 		return nil
 	}
-	if s.backend.Cluster().Unaddressed() {
+	if s.Backend.Cluster().Unaddressed() {
 		return unsafe(MayBeOn, name, "%s may be on: this machine lacks its own address and cannot hear it; see 'crm status', or use --insist --insist", name)
 	}
-	if how := s.backend.ProbeHost(ctx, name); how != "" {
+	if how := s.Backend.ProbeHost(ctx, name); how != "" {
 		return unsafe(MayBeOn, name, "%s is on: %s; switch it off first, or start its daemon; if you are sure that a different machine responded, use --insist --insist", name, how)
 	}
 	return nil
@@ -208,7 +208,7 @@ func (r *Request) FenceLevels(node string) (*apitypes.FenceLevels, error) {
 	if _, err := r.node(node); err != nil {
 		return nil, err
 	}
-	levels := r.backend.FenceLevels(r.Ctx, node)
+	levels := r.Backend.FenceLevels(r.Ctx, node)
 	return &levels, nil
 }
 
@@ -226,8 +226,8 @@ func (r *Request) TestFencing(node string) (*apitypes.FenceTest, error) {
 	}
 	id := fmt.Sprintf("t%d", change.Index)
 	for {
-		changed := r.backend.Changed()
-		st := r.backend.State()
+		changed := r.Backend.Changed()
+		st := r.Backend.State()
 		i := slices.IndexFunc(st.FenceTests, func(t state.FenceTest) bool { return t.ID == id })
 		if i < 0 {
 			return nil, apitypes.Errorf(apitypes.Stale, "the fencing test of %s was superseded by newer tests: run it again", node)
@@ -235,7 +235,7 @@ func (r *Request) TestFencing(node string) (*apitypes.FenceTest, error) {
 		test := st.FenceTests[i]
 		if !health.AwaitsAnswers(st, test) || ctx.Err() != nil {
 			out := health.FenceTest(test)
-			out.Time = health.FenceTime(st, r.backend.Cluster(), node)
+			out.Time = health.FenceTime(st, r.Backend.Cluster(), node)
 			return out, nil
 		}
 		select {

@@ -16,7 +16,7 @@ func (movedMachine) Cluster() apitypes.Cluster {
 }
 
 func TestSilenceProvesNothingToAMachineWithoutItsAddress(t *testing.T) {
-	s := &Service{backend: movedMachine{}}
+	s := &Service{Backend: movedMachine{}}
 	if err := s.silent(t.Context(), "n2", fencing.ManualConfirm{Forced: 1}); err == nil || !strings.Contains(err.Error(), "n2 may be on") {
 		t.Errorf("got %v", err)
 	}

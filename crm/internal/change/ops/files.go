@@ -16,12 +16,12 @@ import (
 
 // Deliver answers another member.
 func (r *Request) Deliver(req apitypes.DeliveryRequest) (*apitypes.DeliveryAnswer, error) {
-	return backend.Deliver(r.Ctx, r.backend, r.backend.Self(), req)
+	return backend.Deliver(r.Ctx, r.Backend, r.Backend.Self(), req)
 }
 
 // Files has the nodes compare their files now.
 func (r *Request) Files() ([]apitypes.File, error) {
-	st, _ := backend.Fresh(r.Ctx, r.backend)
+	st, _ := backend.Fresh(r.Ctx, r.Backend)
 	out, gets := []apitypes.File{}, st.GetsFile(time.Now())
 	if len(st.Deliveries.Files) == 0 {
 		return out, nil
@@ -36,13 +36,13 @@ func (r *Request) Files() ([]apitypes.File, error) {
 
 // askAbout puts a request about a file to one node that gets it.
 func (r *Request) askAbout(req apitypes.FileRequest, verb apitypes.DeliveryVerb) (delivered, error) {
-	st := r.backend.State()
+	st := r.Backend.State()
 	i := slices.IndexFunc(st.Deliveries.Files, func(f state.File) bool { return f.Path == req.Path })
 	switch {
 	case i < 0:
 		return delivered{}, backend.Unknown(finding.Finding{}, "the configuration has no file %s: see 'crm file status'", plain.Line(req.Path, 80))
 	case st.Nodes[req.Node] == nil:
-		return delivered{}, backend.NoNode(r.backend, req.Node)
+		return delivered{}, backend.NoNode(r.Backend, req.Node)
 	case !st.GetsFile(time.Now())(st.Deliveries.Files[i].Spec, req.Node):
 		return delivered{}, apitypes.Errorf(apitypes.NotApplicable, "%s is not a target of the file %s", req.Node, req.Path)
 	}
@@ -70,7 +70,7 @@ func (r *Request) RepairFile(req apitypes.FileRequest) (apitypes.Copy, error) {
 	}
 	if err == nil && d.copyOf(req.Path).State != apitypes.CopyOK {
 		err = r.awaitRepair(req.Path)
-		if st := r.backend.State(); st.Nodes[req.Node] != nil {
+		if st := r.Backend.State(); st.Nodes[req.Node] != nil {
 			d = r.deliver(st, []string{req.Node}, apitypes.DeliveryRequest{Verb: apitypes.DeliveryLook})[0]
 		}
 	}

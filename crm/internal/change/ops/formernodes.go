@@ -35,10 +35,10 @@ func (s *Service) decode(set config.Set, c *candidate) (*config.Decoded, config.
 }
 
 // decodeInForce reads the configuration in force, which was valid when it was accepted.
-func (s *Service) decodeInForce() *config.Decoded { return s.decodeStored(s.backend.State()) }
+func (s *Service) decodeInForce() *config.Decoded { return s.decodeStored(s.Backend.State()) }
 
 func (s *Service) decodeStored(st *state.State) *config.Decoded {
-	dec, _ := config.Decode(apitypes.SetOf(st.Config.Documents), config.Options{NoLints: true, KnownNodes: backend.KnownNodes(s.backend), Former: anyNode})
+	dec, _ := config.Decode(apitypes.SetOf(st.Config.Documents), config.Options{NoLints: true, KnownNodes: backend.KnownNodes(s.Backend), Former: anyNode})
 	return dec
 }
 
@@ -49,13 +49,13 @@ type reference struct{ object, node string }
 // Versions are read the newest first, and only as far as a question needs.
 func (s *Service) former() func(object, node string) bool {
 	known := map[reference]bool{}
-	texts := [][]state.Document{s.backend.State().Config.Documents}
-	if older, err := timeline.OlderVersions(s.backend); err == nil { // without them, what is in force still counts
+	texts := [][]state.Document{s.Backend.State().Config.Documents}
+	if older, err := timeline.OlderVersions(s.Backend); err == nil { // without them, what is in force still counts
 		for _, v := range slices.Backward(older) {
 			texts = append(texts, v.Documents)
 		}
 	}
-	nodes := backend.KnownNodes(s.backend)
+	nodes := backend.KnownNodes(s.Backend)
 	return func(object, node string) bool {
 		for i := 0; i < len(texts) && !known[reference{object, node}]; i++ {
 			if mentions(texts[i], node) {
@@ -85,9 +85,9 @@ func goneNodes(docs []state.Document, nodes []string) []reference {
 
 // stillNamed says what names a node that leaves.
 func (s *Service) stillNamed(node string) []string {
-	nodes := slices.DeleteFunc(backend.KnownNodes(s.backend), func(n string) bool { return n == node })
+	nodes := slices.DeleteFunc(backend.KnownNodes(s.Backend), func(n string) bool { return n == node })
 	var objects []string
-	for _, ref := range goneNodes(s.backend.State().Config.Documents, nodes) {
+	for _, ref := range goneNodes(s.Backend.State().Config.Documents, nodes) {
 		if ref.node == node && !slices.Contains(objects, ref.object) {
 			objects = append(objects, ref.object)
 		}

@@ -10,8 +10,8 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/change/inquiry"
 	"github.com/holdfast-ha/holdfast/crm/internal/change/precheck"
 	"github.com/holdfast-ha/holdfast/crm/internal/node/backend"
-	"github.com/holdfast-ha/holdfast/crm/internal/observe/health"
 	"github.com/holdfast-ha/holdfast/crm/internal/service/lb"
+	"github.com/holdfast-ha/holdfast/crm/internal/service/lb/lbhealth"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/policy"
 )
@@ -42,7 +42,7 @@ func (s *Service) settle(ctx context.Context, answers *inquiry.Answers, f func(*
 
 // Settle is for the daemon's own loops: it calls f until the nodes have answered all its questions.
 func Settle(ctx context.Context, b backend.Extended, f func(*inquiry.Answers)) {
-	(&Service{backend: b}).settle(ctx, &inquiry.Answers{}, f)
+	(&Service{Backend: b}).settle(ctx, &inquiry.Answers{}, f)
 }
 
 // checkSpare is how much less time a node takes than a question may last, so that what it has found by then arrives.
@@ -52,9 +52,9 @@ func (s *Service) ask(ctx context.Context, q inquiry.Question) (a inquiry.Answer
 	ctx, cancel := context.WithTimeout(ctx, q.Limit)
 	defer cancel()
 	if q.Directs != "" {
-		a.Directed, a.Err = s.backend.Directed(ctx, q.Node, q.Directs, s.backend.State().Index)
+		a.Directed, a.Err = s.Backend.Directed(ctx, q.Node, q.Directs, s.Backend.State().Index)
 	} else {
-		a.Checks, a.Err = s.backend.Check(ctx, q.Node, q.Checks, max(q.Limit, inquiry.LongLimit)-checkSpare)
+		a.Checks, a.Err = s.Backend.Check(ctx, q.Node, q.Checks, max(q.Limit, inquiry.LongLimit)-checkSpare)
 	}
 	if a.Err == nil && ctx.Err() != nil { // what has failed for lack of time is no objection
 		return inquiry.Answer{Err: apitypes.Errorf(apitypes.Timeout, "%v", ctx.Err())}
@@ -79,17 +79,17 @@ func (r *Request) Check(req apitypes.CheckRequest) ([]precheck.Answer, error) {
 	if limit <= 0 {
 		limit = inquiry.LongLimit
 	}
-	return r.backend.Check(r.Ctx, cmp.Or(req.Node, r.backend.Self()), req.Questions, min(limit, inquiry.FileLimit))
+	return r.Backend.Check(r.Ctx, cmp.Or(req.Node, r.Backend.Self()), req.Questions, min(limit, inquiry.FileLimit))
 }
 
 // RunChecks runs the health checks of a resource and its parts once, where each runs. The results count for nothing.
 func (r *Request) RunChecks(name string) (results []apitypes.CheckResult, err error) {
-	st, self := r.backend.State(), r.backend.Self()
+	st, self := r.Backend.State(), r.Backend.Self()
 	if state.FindResource(st.Config.Policy, name) == nil {
 		return nil, backend.NoResource(st, name)
 	}
 	var trials []inquiry.Trial
-	v := health.BalancerView(st, r.backend.Cluster(), time.Now())
+	v := lbhealth.View(st, r.Backend.Cluster(), time.Now())
 	scripts, parts := precheck.Scripts(st, v.Now), lb.StandsFor(v, name)
 	state.EachResource(st.Config.Policy, func(part *policy.Resource) {
 		if !parts[part.ID] {

@@ -16,7 +16,7 @@ import (
 
 // Jobs lists the jobs. Without a majority it answers with what this node has.
 func (r *Request) Jobs() ([]apitypes.Job, error) {
-	st, fresh := backend.Fresh(r.Ctx, r.backend)
+	st, fresh := backend.Fresh(r.Ctx, r.Backend)
 	out := append([]apitypes.Job{}, jobview.List(st, time.Now())...)
 	for i := range out {
 		out[i].Next, out[i].Stale = jobview.Next(st.Jobs.Jobs[out[i].Name], time.Now()), !fresh
@@ -25,7 +25,7 @@ func (r *Request) Jobs() ([]apitypes.Job, error) {
 }
 
 func (r *Request) job(name string) (*state.State, *jobstate.Job, error) {
-	st, _ := backend.Fresh(r.Ctx, r.backend)
+	st, _ := backend.Fresh(r.Ctx, r.Backend)
 	if j := st.Jobs.Jobs[name]; j != nil {
 		return st, j, nil
 	}
@@ -41,8 +41,8 @@ func (r *Request) Job(name string, limit int) (*apitypes.JobDetails, error) {
 		return nil, err
 	}
 	out := jobview.Details(st, j, time.Now(), limit, r.operates(name))
-	out.Stale = !r.backend.Cluster().Quorum
-	if d, err := r.backend.Decision(time.Now()); err == nil { // the status says why there is none
+	out.Stale = !r.Backend.Cluster().Quorum
+	if d, err := r.Backend.Decision(time.Now()); err == nil { // the status says why there is none
 		jobview.Explain(out, st, j, d, time.Now())
 	}
 	return out, nil
@@ -77,7 +77,7 @@ func (r *Request) AskRun(name string, body apitypes.RunRequest) (*apitypes.Run, 
 		return nil, apitypes.Errorf(apitypes.Unavailable, "too many run requests are pending on this node, so the run was not created: try again")
 	}
 	cmd := state.Command{By: r.By, AskRun: &jobstate.Request{Job: name, Queue: !body.Now, Key: body.Key, Arguments: body.Arguments, Node: body.Node}}
-	if state.Rehearse(r.backend.State(), cmd) != nil { // what is refused must not fill the log, but this node may lag
+	if state.Rehearse(r.Backend.State(), cmd) != nil { // what is refused must not fill the log, but this node may lag
 		st, _, err := r.job(name)
 		if err != nil {
 			return nil, err
@@ -86,14 +86,14 @@ func (r *Request) AskRun(name string, body apitypes.RunRequest) (*apitypes.Run, 
 			return nil, apitypes.FromRefusal(refused)
 		}
 	}
-	out, err := r.backend.Propose(ctx, cmd)
+	out, err := r.Backend.Propose(ctx, cmd)
 	if err != nil {
 		return nil, err
 	} else if out.Refused != nil {
 		return nil, apitypes.FromRefusal(out.Refused)
 	}
 	answer := apitypes.Run{Job: name, ID: out.Run}
-	if j := r.backend.State().Jobs.Jobs[name]; j != nil && j.Run(out.Run) != nil {
+	if j := r.Backend.State().Jobs.Jobs[name]; j != nil && j.Run(out.Run) != nil {
 		answer = jobview.Run(j, j.Run(out.Run), time.Now(), true)
 	}
 	answer.Repeated = out.Repeated
@@ -133,7 +133,7 @@ func (r *Request) RunOutput(name string, token uint64, offset int64) (*apitypes.
 		return nil, err
 	}
 	a, found := j.Attempt(token)
-	nodes := backend.ServicesOf(r.backend).Jobs
+	nodes := backend.ServicesOf(r.Backend).Jobs
 	if !found || nodes == nil {
 		return nil, apitypes.Errorf(apitypes.NoSuch, "job %s has no record of an attempt with the token %d", name, token)
 	}

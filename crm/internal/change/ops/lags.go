@@ -8,10 +8,10 @@ import (
 
 // Lags answers another member about the replicas of a primary that runs here. Any other resource has none.
 func (r *Request) Lags(name string) (apitypes.Lags, error) {
-	if st := r.backend.State(); state.FindResource(st.Config.Policy, name) == nil {
+	if st := r.Backend.State(); state.FindResource(st.Config.Policy, name) == nil {
 		return nil, backend.NoResource(st, name)
 	}
-	if lags := backend.LagsOf(r.backend, name, r.backend.Self()); lags != nil {
+	if lags := backend.LagsOf(r.Backend, name, r.Backend.Self()); lags != nil {
 		return lags, nil
 	}
 	return apitypes.Lags{}, nil

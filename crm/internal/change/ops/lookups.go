@@ -19,22 +19,22 @@ import (
 
 // Explain says why a resource is where it is. Without a node it is about all.
 func (r *Request) Explain(name, node string) (*apitypes.Explanation, error) {
-	st, now := r.backend.State(), time.Now()
+	st, now := r.Backend.State(), time.Now()
 	rsc := state.FindResource(st.InForce(), state.BaseName(name))
 	if rsc == nil {
 		if why := health.WaitsFor(st, state.BaseName(name)); why != "" {
 			return nil, apitypes.Errorf(apitypes.NotApplicable, "%s", why)
 		}
-		return nil, backend.NoResource(r.backend.State(), name)
+		return nil, backend.NoResource(r.Backend.State(), name)
 	}
-	if node != "" && !slices.Contains(backend.KnownNodes(r.backend), node) {
-		return nil, backend.NoNode(r.backend, node)
+	if node != "" && !slices.Contains(backend.KnownNodes(r.Backend), node) {
+		return nil, backend.NoNode(r.Backend, node)
 	}
-	d, err := r.backend.Decision(now)
+	d, err := r.Backend.Decision(now)
 	if err != nil {
 		return nil, apitypes.Errorf(apitypes.Internal, "the policy engine failed: %v", err)
 	}
-	x, err := explain.Resource(st, r.backend.Cluster(), d, rsc, name, node, now)
+	x, err := explain.Resource(st, r.Backend.Cluster(), d, rsc, name, node, now)
 	if err != nil {
 		return nil, err
 	}
@@ -44,7 +44,7 @@ func (r *Request) Explain(name, node string) (*apitypes.Explanation, error) {
 
 // TestAlerts sends a test to the recipients of an alert, or of all.
 func (r *Request) TestAlerts(req apitypes.AlertTestRequest) ([]apitypes.AlertTest, error) {
-	tests := r.backend.TestAlerts(r.Ctx, req.Alert)
+	tests := r.Backend.TestAlerts(r.Ctx, req.Alert)
 	if len(tests) > 0 {
 		return tests, nil
 	}
@@ -66,7 +66,7 @@ func Alerts(st *state.State) []config.Alert {
 
 // StoppedLast puts the origins last whose service address is on no node that is known to be up.
 func (s *Service) StoppedLast(origins []string) []string {
-	st, c := s.backend.State(), s.backend.Cluster()
+	st, c := s.Backend.State(), s.Backend.Cluster()
 	alive := func(node string) bool {
 		return node == c.Self || c.Quorum && st.Nodes[node] != nil && st.Nodes[node].Phase != state.PhaseLost
 	}
@@ -86,7 +86,7 @@ func (s *Service) StoppedLast(origins []string) []string {
 // Holders are the primitives that put an address on a node.
 func (s *Service) Holders(address netip.Addr) []string {
 	var names []string
-	state.EachResource(s.backend.State().Config.Policy, func(r *policy.Resource) {
+	state.EachResource(s.Backend.State().Config.Policy, func(r *policy.Resource) {
 		for _, set := range r.Params {
 			for _, p := range set.Pairs {
 				text, _, _ := strings.Cut(p.Value, "/")

@@ -26,7 +26,7 @@ const ailmentsLimit = 5 * time.Second
 func (r *Request) AllAilments() ([]string, error) {
 	ctx, cancel := context.WithTimeout(r.Ctx, ailmentsLimit)
 	defer cancel()
-	members := r.backend.Cluster().Members
+	members := r.Backend.Cluster().Members
 	found := make([][]string, len(members))
 	var asked sync.WaitGroup
 	for i, m := range members {
@@ -34,7 +34,7 @@ func (r *Request) AllAilments() ([]string, error) {
 			continue
 		}
 		asked.Go(func() {
-			list, err := r.backend.Ailments(ctx, m.Name)
+			list, err := r.Backend.Ailments(ctx, m.Name)
 			if e := (*apitypes.Error)(nil); err != nil && !(errors.As(err, &e) && e.Kind == apitypes.NoSuch) {
 				list = []string{fmt.Sprintf("the node could not be queried: %v", err)}
 			}
@@ -48,7 +48,7 @@ func (r *Request) AllAilments() ([]string, error) {
 	for _, list := range found {
 		out = append(out, list...)
 	}
-	return append(out, health.Ailments(r.backend.State(), time.Now()).Texts()...), nil
+	return append(out, health.Ailments(r.Backend.State(), time.Now()).Texts()...), nil
 }
 
 // reportLimit is how long a member has for its report. All are asked at once.
@@ -56,12 +56,12 @@ const reportLimit = 15 * time.Second
 
 // Report is what only this node knows.
 func (r *Request) Report(q apitypes.ReportQuery) (apitypes.NodeReport, error) {
-	return r.reportOf(r.Ctx, apitypes.Member{Name: r.backend.Self()}, q.Period), nil
+	return r.reportOf(r.Ctx, apitypes.Member{Name: r.Backend.Self()}, q.Period), nil
 }
 
 // Reports has one report for each member that is asked for.
 func (r *Request) Reports(q apitypes.ReportQuery) ([]apitypes.NodeReport, error) {
-	members := slices.Clone(r.backend.Cluster().Members)
+	members := slices.Clone(r.Backend.Cluster().Members)
 	for _, name := range q.Nodes {
 		if !slices.ContainsFunc(members, func(m apitypes.Member) bool { return m.Name == name }) {
 			return nil, apitypes.Errorf(apitypes.NoSuch, "there is no node %s among the members", name)
@@ -73,7 +73,7 @@ func (r *Request) Reports(q apitypes.ReportQuery) ([]apitypes.NodeReport, error)
 }
 
 func (s *Service) reportOf(ctx context.Context, m apitypes.Member, p nodelog.Period) apitypes.NodeReport {
-	reports := backend.ServicesOf(s.backend).Reports
+	reports := backend.ServicesOf(s.Backend).Reports
 	switch {
 	case reports == nil:
 		return apitypes.NodeReport{Node: m.Name, Missing: "this daemon cannot collect reports"}
@@ -103,11 +103,11 @@ func (r *Request) AllRefusals() (*apitypes.Refusals, error) {
 	ctx, cancel := context.WithTimeout(r.Ctx, ailmentsLimit)
 	defer cancel()
 	out := &apitypes.Refusals{Refusals: r.book.All(), Missing: map[string]string{}}
-	others := backend.ServicesOf(r.backend).Audit
+	others := backend.ServicesOf(r.Backend).Audit
 	var mu sync.Mutex
 	var asked sync.WaitGroup
-	for _, m := range r.backend.Cluster().Members {
-		if others == nil || m.Witness || m.Name == r.backend.Self() {
+	for _, m := range r.Backend.Cluster().Members {
+		if others == nil || m.Witness || m.Name == r.Backend.Self() {
 			continue
 		}
 		asked.Go(func() {

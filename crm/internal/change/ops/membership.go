@@ -34,7 +34,7 @@ func (r *Request) Token(req apitypes.TokenRequest) (*apitypes.Token, error) {
 	}
 	ctx, cancel := context.WithTimeout(r.Ctx, changeLimit)
 	defer cancel()
-	token, expires, err := r.backend.CreateToken(ctx, ttl)
+	token, expires, err := r.Backend.CreateToken(ctx, ttl)
 	if err != nil {
 		return nil, err
 	}
@@ -44,37 +44,37 @@ func (r *Request) Token(req apitypes.TokenRequest) (*apitypes.Token, error) {
 
 // Rekey gives this node new keys.
 func (r *Request) Rekey() (*apitypes.Change, error) {
-	r.Trail.Record(r.Ctx, r.By, "requested new keys for node "+r.backend.Self()) // afterwards the members refuse this daemon until it has restarted
-	if err := r.backend.Rekey(r.Ctx); err != nil {
+	r.Trail.Record(r.Ctx, r.By, "requested new keys for node "+r.Backend.Self()) // afterwards the members refuse this daemon until it has restarted
+	if err := r.Backend.Rekey(r.Ctx); err != nil {
 		return nil, err
 	}
-	return &apitypes.Change{Changed: true, Text: "node " + r.backend.Self() + " has new keys", Object: r.backend.Self()}, nil
+	return &apitypes.Change{Changed: true, Text: "node " + r.Backend.Self() + " has new keys", Object: r.Backend.Self()}, nil
 }
 
 // Remove takes a member that is down out of the cluster.
 func (r *Request) Remove(req apitypes.RemoveRequest) (*apitypes.Change, error) {
-	if req.Node == r.backend.Self() {
+	if req.Node == r.Backend.Self() {
 		return nil, apitypes.Errorf(apitypes.NotApplicable, "node %s cannot remove itself: use 'crm cluster leave'", req.Node)
 	}
 	known := false
-	for _, m := range r.backend.Cluster().Members {
+	for _, m := range r.Backend.Cluster().Members {
 		known = known || m.Name == req.Node
 	}
-	if n := r.backend.State().Nodes[req.Node]; n != nil {
+	if n := r.Backend.State().Nodes[req.Node]; n != nil {
 		known = true
 		if n.Phase != state.PhaseDown {
 			return nil, apitypes.Errorf(apitypes.NotApplicable, "node %s may be running (%s): run 'crm cluster leave' on it or 'crm node fence %s'; if it is already off, run 'crm node confirm-off %[1]s'", req.Node, n.Phase, req.Node)
 		}
 	}
 	if !known {
-		if slices.Contains(backend.KnownNodes(r.backend), req.Node) {
+		if slices.Contains(backend.KnownNodes(r.Backend), req.Node) {
 			return nil, apitypes.Errorf(apitypes.NoSuch, "%s", health.NotJoined(req.Node))
 		}
 		return nil, apitypes.Errorf(apitypes.NoSuch, "there is no node %s", req.Node)
 	}
 	ctx, cancel := context.WithTimeout(r.Ctx, changeLimit)
 	defer cancel()
-	if err := r.backend.RemoveMember(ctx, req.Node); err != nil {
+	if err := r.Backend.RemoveMember(ctx, req.Node); err != nil {
 		return nil, err
 	}
 	r.Trail.Record(r.Ctx, r.By, "removed node "+req.Node+" from the cluster")
@@ -85,19 +85,19 @@ func (r *Request) Remove(req apitypes.RemoveRequest) (*apitypes.Change, error) {
 func (r *Request) Recover(req apitypes.RecoverRequest) (*apitypes.Recovery, error) {
 	ctx, cancel := context.WithTimeout(r.Ctx, changeLimit)
 	defer cancel()
-	out, err := r.backend.Prospect(ctx)
+	out, err := r.Backend.Prospect(ctx)
 	if err != nil {
 		return nil, err
 	}
-	st := r.backend.State()
-	if self := r.backend.Self(); st.Config.Policy.IsRemoteNode(self) {
+	st := r.Backend.State()
+	if self := r.Backend.Self(); st.Config.Policy.IsRemoteNode(self) {
 		return nil, unsafe(rules.RemoteNodeVotes.Code, self, "%s is a remote node, and cannot vote: recover the cluster on another node, or rebuild it from a backup", self)
 	}
 	out.Changed, out.Config = lookup.Time(st.Clock), st.Config.Version
 	if out.Majority {
 		return nil, apitypes.Errorf(apitypes.NotApplicable, "the cluster has quorum: no recovery is needed")
 	}
-	if c := r.backend.Cluster(); c.Unaddressed() { // then the silence of the others proves nothing
+	if c := r.Backend.Cluster(); c.Unaddressed() { // then the silence of the others proves nothing
 		return nil, unsafe(fault.AddressMissing, c.Self, "%s", c.AddressFault())
 	}
 	if err := r.allSilent(ctx, out.Names()); err != nil {
@@ -121,7 +121,7 @@ func (r *Request) Recover(req apitypes.RecoverRequest) (*apitypes.Recovery, erro
 		}
 	}
 	r.log.Warn("recovering the cluster without quorum", "author", who, "account", cmd.Account)
-	if err := r.backend.Recover(ctx, req.Off, state.Command{By: who, Recovered: &cmd}); err != nil {
+	if err := r.Backend.Recover(ctx, req.Off, state.Command{By: who, Recovered: &cmd}); err != nil {
 		return nil, unsafe(MayLoseChanges, "", "nothing was recovered: %v", err)
 	}
 	out.Done = true
@@ -141,7 +141,7 @@ func (s *Service) confirmedOff(m apitypes.Missing, who string, now time.Time) (f
 // Leave drains this node and takes it out of the cluster, which the rules judge as its standby. The answer comes
 // when it is out; the daemon ends after that. With giveUp it also ends without a majority that lets it go.
 func (r *Request) Leave(giveUp bool) (*apitypes.Change, error) {
-	self := r.backend.Self()
+	self := r.Backend.Self()
 	leave := func(by func(context.Context) error, notes []string) (*apitypes.Change, error) {
 		if err := by(r.Ctx); err != nil {
 			return nil, err
@@ -150,9 +150,9 @@ func (r *Request) Leave(giveUp bool) (*apitypes.Change, error) {
 		return &apitypes.Change{Changed: true, Text: "node " + self + " left the cluster", Object: self, Notes: notes}, nil
 	}
 	if giveUp { // of the configuration of the others nothing is known
-		return leave(r.backend.GiveUp, nil)
+		return leave(r.Backend.GiveUp, nil)
 	}
-	if st := r.backend.State(); r.backend.Cluster().Quorum && st.Nodes[self] != nil {
+	if st := r.Backend.State(); r.Backend.Cluster().Quorum && st.Nodes[self] != nil {
 		standby := ofNodes(guard.Leave, self, false, "", state.Command{SetNode: &state.SetNode{Node: self, Standby: new(true)}})
 		if _, _, err := r.judge(st, standby, &inquiry.Answers{}); err != nil {
 			refusal := apitypes.AsError(err)
@@ -162,8 +162,8 @@ func (r *Request) Leave(giveUp bool) (*apitypes.Change, error) {
 			return nil, refusal
 		}
 	}
-	if r.backend.Cluster().Quorum { // afterwards the node cannot write to the log
+	if r.Backend.Cluster().Quorum { // afterwards the node cannot write to the log
 		r.Trail.Record(r.Ctx, r.By, "requested that node "+self+" leaves the cluster")
 	}
-	return leave(r.backend.Leave, r.stillNamed(self))
+	return leave(r.Backend.Leave, r.stillNamed(self))
 }

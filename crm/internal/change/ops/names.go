@@ -18,13 +18,13 @@ type declared struct {
 
 // Names are the words for completion.
 func (r *Request) Names() (*apitypes.Names, error) {
-	st := r.backend.State()
+	st := r.Backend.State()
 	d := r.declared.Load()
 	if d == nil || d.in != st.Config.Policy {
 		d = r.declare(st, r.decodeStored(st))
 	}
 	out := d.names
-	out.Agents, out.Nodes = r.Catalog.Agents(), backend.KnownNodes(r.backend)
+	out.Agents, out.Nodes = r.Catalog.Agents(), backend.KnownNodes(r.Backend)
 	for _, r := range health.Shape(st.Config.Policy).Resources {
 		text := string(r.Kind)
 		if r.Type != "" {

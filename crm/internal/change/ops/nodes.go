@@ -75,12 +75,12 @@ func ofEach(nodes string, text func(node string) string) string {
 // that of the configuration's text, which no command for a node ends.
 func (s *Service) leaves(node string, standby bool) string {
 	var view policy.NodeView
-	if d, err := s.backend.Decision(time.Now()); err == nil {
+	if d, err := s.Backend.Decision(time.Now()); err == nil {
 		if i := slices.IndexFunc(d.Plan.Nodes, func(n policy.NodeView) bool { return n.Name == node }); i >= 0 {
 			view = d.Plan.Nodes[i]
 		}
 	}
-	set := s.backend.State().Settings.Nodes[node]
+	set := s.Backend.State().Settings.Nodes[node]
 	what, byCommand, is := "maintenance", set.Maintenance, view.Maintenance
 	if standby {
 		what, byCommand, is = "standby", set.Standby || set.StandbyReboot, view.Standby
@@ -103,7 +103,7 @@ func (r *Request) Maintenance(req apitypes.MaintenanceRequest) (*apitypes.Change
 	ch.Verb, ch.Text, ch.Already = guard.Hold, "the cluster is entering maintenance", "the cluster is in maintenance already"
 	if req.Off {
 		ch.Verb, ch.Text, ch.Already = guard.Release, "the cluster leaves maintenance", "the cluster was not put into maintenance by a command"
-		if policy.IsTrue(state.Option(r.backend.State().Config.Policy, "maintenance-mode")) {
+		if policy.IsTrue(state.Option(r.Backend.State().Config.Policy, "maintenance-mode")) {
 			ch.Already = "the cluster is in maintenance because of the configuration, not because of a command"
 		}
 	}

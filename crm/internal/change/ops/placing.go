@@ -25,10 +25,10 @@ const moveLimit = time.Hour
 
 // move brings a resource to another node, once. Of a promotable clone the promoted role moves.
 func (r *Request) move(name string, req apitypes.ResourceRequest) (*apitypes.Change, error) {
-	st, w := r.backend.State(), r.world()
+	st, w := r.Backend.State(), r.world()
 	clone := lookup.CloneOf(st.Config.Policy, name)
 	name = cmp.Or(clone, name) // the instances of a clone have no places of their own
-	d, err := r.backend.Decision(w.Now)
+	d, err := r.Backend.Decision(w.Now)
 	if err != nil {
 		return nil, apitypes.Errorf(apitypes.Internal, "the policy engine failed: %v", err)
 	}
@@ -51,7 +51,7 @@ func (r *Request) move(name string, req apitypes.ResourceRequest) (*apitypes.Cha
 		return nil, apitypes.Errorf(apitypes.NotApplicable, "%s is on %s already", name, req.Node)
 	}
 	m := &state.Move{Resource: name, Node: req.Node, Until: w.Now.Add(w.Cluster.ClockOffset + moveLimit).Unix()}
-	ch := ofResource(guard.Move, name, req, name+" moves to "+req.Node, state.Command{StartMove: m})
+	ch := OfResource(guard.Move, name, req, name+" moves to "+req.Node, state.Command{StartMove: m})
 	mayReplace := (&state.Command{StartMove: &state.Move{Replaces: true}}).TooNew(w.Cluster.Format) == nil
 	for _, pin := range st.Settings.Rules { // a move replaces earlier moves with a lifetime
 		if mayReplace && pin.Pins(name) && pin.Node != m.Node && pin.Expires > w.Now.Unix() {
@@ -82,9 +82,9 @@ func (r *Request) rule(name, verb string, req apitypes.ResourceRequest) (*apityp
 	if req.Score != "" && !static.IsScore(req.Score) {
 		return nil, apitypes.Errorf(apitypes.BadRequest, "%q is not a score: specify an integer, INFINITY or -INFINITY", req.Score)
 	}
-	st := r.backend.State()
+	st := r.Backend.State()
 	m := &state.ManualRule{ID: verb + "-" + name + "-" + req.Node, Resource: name, Node: req.Node, Score: "-INFINITY"}
-	ch := ofResource(guard.Ban, name, req, name+" may not run on "+req.Node, state.Command{AddRule: m})
+	ch := OfResource(guard.Ban, name, req, name+" may not run on "+req.Node, state.Command{AddRule: m})
 	if verb == "prefer" {
 		ch.Verb, ch.Text, m.Score = guard.Prefer, name+" prefers "+req.Node, cmp.Or(req.Score, strconv.Itoa(defaultPreference))
 		if req.Score == "" && !req.Force && fitPreference(r.world(), st, m) {
@@ -92,7 +92,7 @@ func (r *Request) rule(name, verb string, req apitypes.ResourceRequest) (*apityp
 		}
 	}
 	if req.For > 0 {
-		m.Expires = time.Now().Add(r.backend.Cluster().ClockOffset).Unix() + req.For
+		m.Expires = time.Now().Add(r.Backend.Cluster().ClockOffset).Unix() + req.For
 		ch.Text += " until " + time.Unix(m.Expires, 0).Format("2006-01-02 15:04:05")
 		if m.Pins(name) { // a move with a lifetime
 			r.withSuccessor(&ch, lookup.CloneOf(st.Config.Policy, name), req.Node)
@@ -133,7 +133,7 @@ func (r *Request) clear(name string, req apitypes.ResourceRequest) (*apitypes.Ch
 			return nil, err
 		}
 	}
-	set := r.backend.State().Settings
+	set := r.Backend.State().Settings
 	var cmds []state.Command
 	for _, rule := range set.Rules {
 		if rule.Resource == name && rule.Node == node {
@@ -152,14 +152,14 @@ func (r *Request) clear(name string, req apitypes.ResourceRequest) (*apitypes.Ch
 	} else {
 		text = "the manual rules of " + name + " for " + node + " are removed"
 	}
-	clone := lookup.CloneOf(r.backend.State().Config.Policy, name) // the move of a part is that of its clone
+	clone := lookup.CloneOf(r.Backend.State().Config.Policy, name) // the move of a part is that of its clone
 	if m, moving := set.Moves[clone]; moving && clone != name && (node == "" || m.Node == node) {
 		cmds = append(cmds, state.Command{EndMove: &state.EndMove{Resource: clone, At: m.At}})
 	}
 	if len(cmds) == 0 {
-		return &apitypes.Change{Text: "there is no ban, preference or move of " + name + aboutNode(node) + " to remove", Object: name, Notes: relatedRules(r.backend.State(), name, node)}, nil
+		return &apitypes.Change{Text: "there is no ban, preference or move of " + name + aboutNode(node) + " to remove", Object: name, Notes: relatedRules(r.Backend.State(), name, node)}, nil
 	}
-	return r.Submit(ofResource(guard.Clear, name, req, text, cmds...))
+	return r.Submit(OfResource(guard.Clear, name, req, text, cmds...))
 }
 
 // relatedRules names the manual rules of other resources that place this one too, as those of a group's members do.
@@ -183,7 +183,7 @@ func aboutNode(node string) string {
 // withSuccessor is for a change that takes the primary of a database to a replica which has to become synchronous
 // first. The change is judged as if it were, and proposed when the agent's record says so.
 func (r *Request) withSuccessor(ch *Change, clone, node string) {
-	next, needed := db.SuccessorOf(r.backend.State(), clone, node)
+	next, needed := db.SuccessorOf(r.Backend.State(), clone, node)
 	if !needed {
 		return
 	}
@@ -209,7 +209,7 @@ func (s *Service) makeSynchronous(ctx context.Context, n db.Successor) error {
 		ctx, cancel := context.WithTimeout(ctx, changeLimit)
 		defer cancel()
 		set := &state.SetAttribute{Node: n.Node, Name: db.WantedAttribute(n.Database.ID), Value: value, Delete: value == ""}
-		_, err := s.backend.Propose(ctx, state.Command{SetAttribute: set, By: s.backend.Self()})
+		_, err := s.Backend.Propose(ctx, state.Command{SetAttribute: set, By: s.Backend.Self()})
 		return err
 	}
 	if err := want(ctx, "yes"); err != nil {
@@ -219,8 +219,8 @@ func (s *Service) makeSynchronous(ctx context.Context, n db.Successor) error {
 	wait, cancel := context.WithTimeout(ctx, successorLimit)
 	defer cancel()
 	for {
-		changed := s.backend.Changed()
-		if n.Ready(s.backend.State()) {
+		changed := s.Backend.Changed()
+		if n.Ready(s.Backend.State()) {
 			return nil
 		}
 		select {

@@ -19,6 +19,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/finding"
 	"github.com/holdfast-ha/holdfast/crm/internal/jobs/jobstate"
 	"github.com/holdfast-ha/holdfast/crm/internal/node/backend"
+	"github.com/holdfast-ha/holdfast/crm/internal/service/lb/lbcheck"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	fenceagent "github.com/holdfast-ha/holdfast/fencing/agent"
 	"github.com/holdfast-ha/holdfast/policy"
@@ -28,7 +29,7 @@ import (
 // opens with whatever an earlier version took.
 func (s *Service) reading(c *candidate) config.Options {
 	return config.Options{
-		Agents: clusterAgents{s.Catalog, s}, KnownNodes: backend.KnownNodes(s.backend), NodeAddresses: s.backend.Cluster().Addresses(), ClusterNames: s.clusterNames(), ToRun: !c.restored, InForce: s.backend.State().Config.Policy, Force: c.Force,
+		Agents: clusterAgents{s.Catalog, s}, KnownNodes: backend.KnownNodes(s.Backend), NodeAddresses: s.Backend.Cluster().Addresses(), ClusterNames: s.clusterNames(), ToRun: !c.restored, InForce: s.Backend.State().Config.Policy, Force: c.Force,
 		RolesInForce: func() []config.ACLRole { return s.decodeInForce().Roles },
 	}
 }
@@ -38,8 +39,8 @@ var clusterBlock = sync.OnceValue(func() *regexp.Regexp { return regexp.MustComp
 
 // clusterNames are what the cluster is called: by itself, and by the text in force.
 func (s *Service) clusterNames() []string {
-	names := []string{s.backend.Cluster().Name}
-	for _, doc := range s.backend.State().Config.Documents {
+	names := []string{s.Backend.Cluster().Name}
+	for _, doc := range s.Backend.State().Config.Documents {
 		for _, found := range clusterBlock().FindAllSubmatch([]byte(doc.Text), -1) {
 			names = append(names, string(found[1]))
 		}
@@ -53,19 +54,19 @@ func (s *Service) precheck(ctx context.Context, c *candidate, set config.Set, de
 	if c.Unasked {
 		return nil
 	}
-	st := s.backend.State()
+	st := s.Backend.State()
 	before, jobs, alerts := st.Config.Policy, st.Jobs, func() []config.Alert { return Alerts(st) }
 	if c.All {
 		before, jobs, alerts = &policy.Config{}, jobstate.Book{}, func() []config.Alert { return nil }
 	}
 	round := precheck.Changes(st, time.Now(), before, dec.Policy)
-	precheck.AskForChange(round, before, s.backend.Cluster().Addresses())
+	lbcheck.AskForChange(round, before, s.Backend.Cluster().Addresses())
 	round.Compare(config.Disks(before, s.Catalog), config.Disks(dec.Policy, s.Catalog))
 	round.AskForAlerts(alerts, dec.Alerts)
 	round.AskForJobs(jobs, dec.Jobs, dec.Files)
 	round.AskForWatchdog(dec.Cluster.Watchdog)
-	round.AskForDaemonPorts(dec.Cluster, s.backend.Cluster().Addresses())
-	round.AskForFiles(st.FileSpecs(), dec.Files, s.backend.Cluster().Addresses(), c.Secrets, s.backend.Cluster().Format)
+	round.AskForDaemonPorts(dec.Cluster, s.Backend.Cluster().Addresses())
+	round.AskForFiles(st.FileSpecs(), dec.Files, s.Backend.Cluster().Addresses(), c.Secrets, s.Backend.Cluster().Format)
 	round.Suppose(s.toMakeUp(c, dec), c.Secrets)
 	var silent map[string]string
 	s.settle(ctx, &inquiry.Answers{}, func(a *inquiry.Answers) { silent = a.Put(round, inquiry.LongLimit) })
@@ -79,7 +80,7 @@ func (s *Service) precheck(ctx context.Context, c *candidate, set config.Set, de
 			findings[i].Text = fenceagent.Hide(hidden, f.Text)
 		}
 	}
-	if joining := s.backend.Cluster().Joining(st); len(joining) > 0 && len(round.Questions) > 0 {
+	if joining := s.Backend.Cluster().Joining(st); len(joining) > 0 && len(round.Questions) > 0 {
 		findings = append(findings, precheck.NotAsked("not checked, because the node has not joined yet: 'crm status' shows when it is online", joining...))
 	}
 	found := precheck.Diagnostics(set, dec, findings, precheck.Strictness{Force: c.Force, Lenient: c.restored || c.All})
@@ -149,7 +150,7 @@ func (s *Service) unknownAccounts(ctx context.Context, set config.Set, dec *conf
 		if accounts.Missing(ctx, database, name) {
 			out = append(out, config.Diagnostic{
 				Code: UnknownAccount, Level: finding.Warn, Object: name, Severity: config.Warning, Title: "Unknown " + kind, File: u.Pos.File, Start: config.Point{Line: u.Pos.Line},
-				Text: fmt.Sprintf("%s has no %s %q, so this block grants nothing there; check the spelling", s.backend.Self(), kind, name),
+				Text: fmt.Sprintf("%s has no %s %q, so this block grants nothing there; check the spelling", s.Backend.Self(), kind, name),
 			})
 		}
 	}
@@ -190,12 +191,12 @@ func (s *Service) askForAgent(agent string) (*agents.Metadata, error) {
 	defer cancel()
 	found := make(chan *agents.Metadata, 1)
 	var asked sync.WaitGroup
-	for _, m := range s.backend.Cluster().Members {
-		if m.Name == s.backend.Self() || m.Witness || m.State != "up" {
+	for _, m := range s.Backend.Cluster().Members {
+		if m.Name == s.Backend.Self() || m.Witness || m.State != "up" {
 			continue
 		}
 		asked.Go(func() {
-			if meta, err := s.backend.Describe(ctx, m.Name, agent); err == nil {
+			if meta, err := s.Backend.Describe(ctx, m.Name, agent); err == nil {
 				select {
 				case found <- meta:
 					cancel()

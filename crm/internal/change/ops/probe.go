@@ -28,7 +28,7 @@ const lookLimit = 10 * time.Second
 type surveyor func(st *state.State, wanted func(resource, node string) bool) ([]state.Operation, error)
 
 func (s *Service) survey(st *state.State, wanted func(resource, node string) bool) ([]state.Operation, error) {
-	return control.Survey(st, time.Now(), s.backend.Cluster().Leader, wanted)
+	return control.Survey(st, time.Now(), s.Backend.Cluster().Leader, wanted)
 }
 
 // look orders each operation of a survey once, and reports the nodes that have not answered.
@@ -37,7 +37,7 @@ func (s *Service) look(ctx context.Context, by string, wanted func(resource, nod
 	ctx, cancel := context.WithTimeout(ctx, lookLimit)
 	defer cancel()
 	for {
-		changed := s.backend.Changed()
+		changed := s.Backend.Changed()
 		over, err := l.step(ctx)
 		if err != nil && ctx.Err() == nil {
 			return nil, err
@@ -66,7 +66,7 @@ type looking struct {
 
 // step asks what can be asked now, and says whether all have answered.
 func (l *looking) step(ctx context.Context) (bool, error) {
-	st := l.s.backend.State()
+	st := l.s.Backend.State()
 	for id := range l.open {
 		if st.Pending[id] == nil {
 			delete(l.open, id)
@@ -86,7 +86,7 @@ func (l *looking) step(ctx context.Context) (bool, error) {
 	}
 	cmd := l.cmd
 	cmd.Begin = &state.Begin{Seen: st.Index, Ops: ops}
-	out, err := l.s.backend.Propose(ctx, cmd)
+	out, err := l.s.Backend.Propose(ctx, cmd)
 	if err != nil {
 		return false, err
 	}
@@ -105,7 +105,7 @@ func (l *looking) step(ctx context.Context) (bool, error) {
 
 // probing says whether a member has yet to answer a probe that the controller itself has ordered.
 func (l *looking) probing() bool {
-	st := l.s.backend.State()
+	st := l.s.Backend.State()
 	for _, op := range st.Pending {
 		if n := st.Nodes[op.Node]; n != nil && n.Phase == state.PhaseMember && l.awaits(op) {
 			return true
@@ -120,7 +120,7 @@ func (l *looking) awaits(op *state.Operation) bool {
 
 // silent says of what no answer has come.
 func (l *looking) silent() []string {
-	st := l.s.backend.State()
+	st := l.s.Backend.State()
 	var out []string
 	for _, node := range mapkeys.Sorted(st.Nodes) {
 		if st.Nodes[node].Phase == state.PhaseLost {

@@ -37,11 +37,11 @@ type refreshing struct {
 
 // refresh carries out a cleanup that forgets the history.
 func (r *Request) refresh(c *state.Cleanup, propose func() (*apitypes.Change, error)) (*apitypes.Change, error) {
-	x := &refreshing{s: r.Service, by: r.By, asked: c, from: r.backend.State()}
+	x := &refreshing{s: r.Service, by: r.By, asked: c, from: r.Backend.State()}
 	if err := x.takeOver(r.Ctx); err != nil {
 		return nil, err
 	}
-	if st := r.backend.State(); c.Resource != "" && len(x.notes) > 0 && state.FindResource(st.Config.Policy, c.Resource) == nil {
+	if st := r.Backend.State(); c.Resource != "" && len(x.notes) > 0 && state.FindResource(st.Config.Policy, c.Resource) == nil {
 		return &apitypes.Change{Changed: true, Index: st.Index, Version: st.Config.Version, Text: c.Resource + " was probed again", Notes: x.notes}, nil
 	}
 	answer, err := propose()
@@ -52,7 +52,7 @@ func (r *Request) refresh(c *state.Cleanup, propose func() (*apitypes.Change, er
 }
 
 func (x *refreshing) takeOver(ctx context.Context) (err error) {
-	cluster := x.s.backend.Cluster()
+	cluster := x.s.Backend.Cluster()
 	needs := state.Command{Begin: &state.Begin{Ops: []state.Operation{{Refresh: &state.Refresh{}}}}}
 	if !cluster.Quorum || needs.TooNew(cluster.Format) != nil {
 		return nil // the cleanup is refused, or forgets everything
@@ -163,7 +163,7 @@ func needsRestart(h *state.ResourceHistory, probe *policy.Action) bool {
 
 func (x *refreshing) tellChanged(op state.Operation) {
 	name := op.Action.HistoryID
-	n := x.s.backend.State().Nodes[op.Node]
+	n := x.s.Backend.State().Nodes[op.Node]
 	if n == nil || n.History[name] == nil || n.History[name].Last == nil || n.History[name].Last.Digest != op.Action.Digest {
 		x.note("%s was not detected on %s using its new parameters, so it will be restarted when the cluster manages it again", name, op.Node)
 		return
@@ -213,7 +213,7 @@ func (x *refreshing) giveUp(ctx context.Context, remains state.Remains) error {
 		return err
 	}
 	var ops []state.Operation
-	st := x.s.backend.State()
+	st := x.s.Backend.State()
 	for _, node := range mapkeys.Sorted(st.Nodes) {
 		for _, instance := range mapkeys.Sorted(st.Nodes[node].History) {
 			if !isMeant(instance, node) || !st.Nodes[node].MayRun(instance) {
@@ -248,7 +248,7 @@ func (x *refreshing) blindSuccessor(ctx context.Context, instance, node string) 
 	err := x.look(ctx, wanted, func(st *state.State, wanted func(resource, node string) bool) ([]state.Operation, error) {
 		return x.asConfigured(st, wanted, state.Refresh{InsteadOf: instance})
 	})
-	n := x.s.backend.State().Nodes[node]
+	n := x.s.Backend.State().Nodes[node]
 	for _, name := range successors {
 		if err == nil && (n == nil || n.History[instance] == nil || !slices.Contains(n.History[instance].FoundBy, name)) {
 			return name, nil
@@ -270,13 +270,13 @@ func giveUpOrder(n *state.Node, instance string) state.Operation {
 
 // leaveRunning orders the deletes, unless the configuration has changed since the refresh began.
 func (x *refreshing) leaveRunning(ctx context.Context, ops []state.Operation) error {
-	st := x.s.backend.State()
+	st := x.s.Backend.State()
 	if st.Config.Version != x.from.Config.Version {
 		return apitypes.Errorf(apitypes.Stale, "the configuration has changed during the refresh: run it again")
 	}
 	ctx, cancel := context.WithTimeout(ctx, changeLimit)
 	defer cancel()
-	out, err := x.s.backend.Propose(ctx, state.Command{By: x.by, Begin: &state.Begin{Seen: st.Index, Ops: ops}})
+	out, err := x.s.Backend.Propose(ctx, state.Command{By: x.by, Begin: &state.Begin{Seen: st.Index, Ops: ops}})
 	if err != nil {
 		return err
 	}

@@ -26,7 +26,7 @@ func (r *Request) Resource(name, verb string, req apitypes.ResourceRequest) (*ap
 	if verb == "cleanup" {
 		return r.cleanup(name, req)
 	}
-	st := r.backend.State()
+	st := r.Backend.State()
 	c, rsc := st.Config.Policy, state.FindResource(st.Config.Policy, name)
 	switch {
 	case rsc == nil && state.FindResource(st.InForce(), name) != nil:
@@ -38,7 +38,7 @@ func (r *Request) Resource(name, verb string, req apitypes.ResourceRequest) (*ap
 	}
 	set := func(verb guard.Verbs, text, already string, set state.SetResource) (*apitypes.Change, error) {
 		set.Resource = name
-		ch := ofResource(verb, name, req, name+" "+text, state.Command{SetResource: &set})
+		ch := OfResource(verb, name, req, name+" "+text, state.Command{SetResource: &set})
 		ch.Already = already
 		return r.Submit(ch)
 	}
@@ -47,7 +47,7 @@ func (r *Request) Resource(name, verb string, req apitypes.ResourceRequest) (*ap
 		role := override(c, rsc, "target-role", "Started", func(v string) bool { return strings.EqualFold(v, "Started") })
 		answer, err := set(guard.Start, "will run", "", state.SetResource{TargetRole: role})
 		if err == nil {
-			answer.StillStopped = health.StoppedAround(r.backend.State(), rsc)
+			answer.StillStopped = health.StoppedAround(r.Backend.State(), rsc)
 		}
 		return answer, err
 	case "stop":
@@ -77,7 +77,7 @@ func (r *Request) Resource(name, verb string, req apitypes.ResourceRequest) (*ap
 	return nil, apitypes.Errorf(apitypes.NoSuch, "unknown action %q for a resource", verb)
 }
 
-func ofResource(verb guard.Verbs, name string, req apitypes.ResourceRequest, text string, commands ...state.Command) Change {
+func OfResource(verb guard.Verbs, name string, req apitypes.ResourceRequest, text string, commands ...state.Command) Change {
 	ch := Change{Intent: guard.Intent{Verb: verb, Resource: name, Force: req.Force}, Commands: commands, Object: name, Text: text}
 	if req.Node != "" {
 		ch.Nodes = []string{req.Node}
@@ -126,7 +126,7 @@ func (r *Request) cleanup(name string, req apitypes.ResourceRequest) (*apitypes.
 		name = ""
 	}
 	c := &state.Cleanup{Resource: name, Node: req.Node, Operation: req.Operation, Forget: req.Forget, Look: true}
-	ch := ofResource(guard.Cleanup, name, req, text, state.Command{Cleanup: c})
+	ch := OfResource(guard.Cleanup, name, req, text, state.Command{Cleanup: c})
 	ch.Already = "no failures of " + cmp.Or(name, "any resource") + " on " + cmp.Or(req.Node, "any node") + " are left to clear" + nothingChanges
 	if req.Forget {
 		ch.Verb, ch.Carry = guard.Refresh, func(propose func() (*apitypes.Change, error)) (*apitypes.Change, error) { return r.refresh(c, propose) }
@@ -139,20 +139,20 @@ func (r *Request) restart(name string, req apitypes.ResourceRequest) (*apitypes.
 	if req.Rolling != nil {
 		return r.restartRolling(name, req)
 	}
-	if !r.backend.Cluster().Quorum {
+	if !r.Backend.Cluster().Quorum {
 		return nil, apitypes.Errorf(apitypes.NoQuorum, "%s cannot be restarted now: this node has no quorum", name)
 	}
 	switch where := r.activeOn(name); {
 	case len(where) == 0:
 		return nil, apitypes.Errorf(apitypes.NotApplicable, "%s is not running: start it with 'crm resource start %s'", name, name)
-	case req.Node != "" && r.backend.State().Nodes[req.Node] == nil:
-		return nil, backend.NoNode(r.backend, req.Node)
+	case req.Node != "" && r.Backend.State().Nodes[req.Node] == nil:
+		return nil, backend.NoNode(r.Backend, req.Node)
 	case req.Node != "" && !slices.Contains(where, req.Node):
 		return nil, apitypes.Errorf(apitypes.NotApplicable, "%s is not running on %s; it is running on %s", name, req.Node, strings.Join(where, ", "))
 	}
 	cmd := state.Command{Restart: &state.Restart{Resource: name, Node: req.Node}}
-	ch := ofResource(guard.Restart, name, req, cmd.Restart.String()+" restarts", cmd)
-	if req.Node == "" && cmd.TooNew(r.backend.Cluster().Format) != nil {
+	ch := OfResource(guard.Restart, name, req, cmd.Restart.String()+" restarts", cmd)
+	if req.Node == "" && cmd.TooNew(r.Backend.Cluster().Format) != nil {
 		ch.Carry = func(func() (*apitypes.Change, error)) (*apitypes.Change, error) { return r.stopAndStart(name) }
 	}
 	return r.Submit(ch)
@@ -166,7 +166,7 @@ const stopLimit = 30 * time.Minute
 // it back the role that it was asked to have. It goes on when the client goes away, so that
 // nothing is left stopped by accident.
 func (r *Request) stopAndStart(name string) (*apitypes.Change, error) {
-	stopped, before := "Stopped", r.backend.State().Settings.Resources[name].TargetRole
+	stopped, before := "Stopped", r.Backend.State().Settings.Resources[name].TargetRole
 	stop := state.Command{By: r.By, SetResource: &state.SetResource{Resource: name, TargetRole: &stopped}}
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(r.Ctx), stopLimit)
 	defer cancel()

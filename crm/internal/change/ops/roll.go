@@ -55,7 +55,7 @@ func (r *Request) StartRoll(q apitypes.RollRequest) (*apitypes.RollStatus, error
 	if err := r.catchUp(r.Ctx); err != nil {
 		return nil, err
 	}
-	st, w := r.backend.State(), r.world()
+	st, w := r.Backend.State(), r.world()
 	nodes, err := groups.Resolve(cmp.Or(q.On, "@all"), st, w.Cluster)
 	if err != nil {
 		return nil, err
@@ -89,7 +89,7 @@ func (r *Request) afterRollChange(text string, cmd state.Command) (*apitypes.Rol
 
 // latestRoll returns a state that has a roll. Without a majority it is what this node has.
 func (r *Request) latestRoll() (*state.State, error) {
-	if st, _ := backend.Fresh(r.Ctx, r.backend); st.Roll != nil {
+	if st, _ := backend.Fresh(r.Ctx, r.Backend); st.Roll != nil {
 		return st, nil
 	}
 	return nil, apitypes.Errorf(apitypes.NoSuch, "no rolling change has been run yet: see 'crm roll --help'")
@@ -102,7 +102,7 @@ func (r *Request) Roll() (*apitypes.RollStatus, error) {
 		return nil, err
 	}
 	out := rollview.Of(st, time.Now(), r.RightsOf(r.Person).Has(apitypes.RoleConfigure))
-	if out.State == apitypes.RollRunning && !r.backend.Cluster().Quorum {
+	if out.State == apitypes.RollRunning && !r.Backend.Cluster().Quorum {
 		out.Why = "this node has no quorum, so its information may be out of date"
 	}
 	return out, nil
@@ -116,11 +116,11 @@ func (r *Request) SteerRoll(verb string, q apitypes.SteerRequest) (*apitypes.Rol
 		return nil, apitypes.Errorf(apitypes.BadRequest, "the action 'skip' requires a node, and the field 'again' is valid only with the action 'resume'")
 	}
 	steer := &state.SteerRoll{Roll: q.Roll, Abort: verb == "abort", Skip: q.Node, Again: q.Again}
-	if latest := r.backend.State().ServiceRoll; latest != nil && latest.ID == q.Roll {
+	if latest := r.Backend.State().ServiceRoll; latest != nil && latest.ID == q.Roll {
 		if _, err := r.record("", latest.Author()+": "+verb, state.Command{SteerRoll: steer}); err != nil {
 			return nil, err
 		}
-		return rollview.OfServices(r.backend.State(), time.Now()), nil
+		return rollview.OfServices(r.Backend.State(), time.Now()), nil
 	}
 	st, err := r.latestRoll()
 	if err != nil {
@@ -137,7 +137,7 @@ func (r *Request) RollOutput(node string, offset int64) (*apitypes.RunOutput, er
 		return nil, err
 	}
 	t := st.Roll.Turn(node)
-	nodes := backend.ServicesOf(r.backend).Rolls
+	nodes := backend.ServicesOf(r.Backend).Rolls
 	if t == nil {
 		return nil, apitypes.Errorf(apitypes.NoSuch, "%.80s is not a node of roll %d", node, st.Roll.ID)
 	} else if t.Token == 0 || nodes == nil {

@@ -22,7 +22,7 @@ func plannedTurns(turns []roller.ServiceTurn) (out []apitypes.PlannedTurn) {
 // restartRolling starts or aborts a rolling restart. It first rehearses every turn on the current state.
 func (r *Request) restartRolling(name string, req apitypes.ResourceRequest) (*apitypes.Change, error) {
 	const week = 7 * 24 * 3600 * 1000
-	st, q, dry := r.backend.State(), req.Rolling, *r
+	st, q, dry := r.Backend.State(), req.Rolling, *r
 	switch {
 	case req.Node != "" || min(q.DrainMS, q.TimeoutMS) < 0 || max(q.DrainMS, q.TimeoutMS) > week:
 		return nil, apitypes.Errorf(apitypes.BadRequest, "a rolling restart cannot be limited to one node, and its time limits must not exceed a week")

@@ -13,7 +13,7 @@ import (
 
 // Rollout reports the progress of rollouts and rolling restarts.
 func (r *Request) Rollout() (*apitypes.Rollout, error) {
-	st, w := r.backend.State(), r.world()
+	st, w := r.Backend.State(), r.world()
 	out := &apitypes.Rollout{Latest: rollview.OfServices(st, w.Now), Failures: st.RolloutFailures()}
 	if st.ServiceRoll.Open() {
 		if !w.Cluster.Quorum {
@@ -31,7 +31,7 @@ const repairLimit = time.Minute
 
 // awaitRepair retries a file's failed rollout, and waits while a rollout is due or in progress.
 func (r *Request) awaitRepair(path string) error {
-	if st := r.backend.State(); slices.ContainsFunc(st.Deliveries.Files, func(f state.File) bool { return f.Path == path && f.Rejected != "" }) {
+	if st := r.Backend.State(); slices.ContainsFunc(st.Deliveries.Files, func(f state.File) bool { return f.Path == path && f.Rejected != "" }) {
 		if _, err := r.record("", "retrying the rollout of "+path, state.Command{SteerRoll: &state.SteerRoll{Roll: st.ServiceRoll.ID, File: path}}); err != nil {
 			return err
 		}
@@ -39,7 +39,7 @@ func (r *Request) awaitRepair(path string) error {
 	ctx, cancel := context.WithTimeout(r.Ctx, repairLimit)
 	defer cancel()
 	for err := r.catchUp(ctx); err == nil; err = ctx.Err() {
-		changed := r.backend.Changed()
+		changed := r.Backend.Changed()
 		if now, _ := r.Rollout(); !now.Due && (now.Latest == nil || now.Latest.State != apitypes.RollRunning) {
 			break
 		}

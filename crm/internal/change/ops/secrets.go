@@ -27,7 +27,7 @@ const SecretInUse finding.Code = "secret-in-use"
 
 // Secrets lists those that the cluster carries, that a node has a file of, or that the configuration names.
 func (r *Request) Secrets() ([]apitypes.Secret, error) {
-	st, _ := backend.Fresh(r.Ctx, r.backend)
+	st, _ := backend.Fresh(r.Ctx, r.Backend)
 	answers := r.deliver(st, mapkeys.Sorted(st.Nodes), apitypes.DeliveryRequest{Verb: apitypes.DeliveryLook})
 	used := usedSecrets(r.decodeInForce())
 	names := slices.Clone(used)
@@ -75,7 +75,7 @@ func (r *Request) SetSecret(name string, req apitypes.SecretRequest) (*apitypes.
 	switch {
 	case req.Delete && !req.Force && slices.Contains(usedSecrets(r.decodeInForce()), name):
 		return nil, apitypes.Refuse(apitypes.Unsafe, finding.New(SecretInUse, finding.NeedsForce, "the configuration uses the secret %s: remove it from the configuration first", name))
-	case req.Generate && !req.Force && r.backend.State().Deliveries.Secrets[name].ID != "" && slices.Contains(usedSecrets(r.decodeInForce()), name):
+	case req.Generate && !req.Force && r.Backend.State().Deliveries.Secrets[name].ID != "" && slices.Contains(usedSecrets(r.decodeInForce()), name):
 		return nil, apitypes.Refuse(apitypes.Unsafe, finding.New(SecretInUse, finding.NeedsForce, "the configuration uses the secret %s: generating a new value would discard the value that its services expect", name))
 	case req.Delete:
 		return r.carrySecret(name, nil, "deleted the secret "+name)
@@ -98,7 +98,7 @@ func (r *Request) carrySecret(name string, value []byte, text string) (*apitypes
 	if value != nil {
 		cmd.SetSecret.ID = rand.Text()
 	}
-	if refused := cmp.Or(cmd.TooNew(r.backend.Cluster().Format), state.Rehearse(r.backend.State(), cmd)); refused != nil {
+	if refused := cmp.Or(cmd.TooNew(r.Backend.Cluster().Format), state.Rehearse(r.Backend.State(), cmd)); refused != nil {
 		return nil, apitypes.FromRefusal(refused)
 	}
 	return r.Submit(Change{
@@ -111,7 +111,7 @@ func (r *Request) carrySecret(name string, value []byte, text string) (*apitypes
 			if err != nil {
 				return nil, err
 			}
-			st := r.backend.State()
+			st := r.Backend.State()
 			for _, d := range r.deliver(st, mapkeys.Sorted(st.Nodes), apitypes.DeliveryRequest{Verb: apitypes.DeliveryLook}) {
 				if c := d.copyOf(name); c.State != apitypes.CopyOK {
 					answer.Notes = append(answer.Notes, d.node+": "+c.Why)
@@ -131,7 +131,7 @@ func (r *Request) offer(id string, value []byte) error {
 	if err := r.catchUp(r.Ctx); err != nil || id == "" { // without a majority no node gets the value
 		return err
 	}
-	st, holders := r.backend.State(), 0
+	st, holders := r.Backend.State(), 0
 	for _, d := range r.deliver(st, mapkeys.Sorted(st.Nodes), apitypes.DeliveryRequest{Verb: apitypes.DeliveryOffer, Name: id, Value: value}) {
 		if d.err == nil {
 			holders++
@@ -149,7 +149,7 @@ func (r *Request) offer(id string, value []byte) error {
 // none: its databases know the old values.
 func (s *Service) toMakeUp(c *candidate, dec *config.Decoded) (names []string) {
 	for _, block := range dec.Secrets {
-		if !c.restored && c.Secrets[block.Name] == nil && s.backend.State().Deliveries.Secrets[block.Name].ID == "" &&
+		if !c.restored && c.Secrets[block.Name] == nil && s.Backend.State().Deliveries.Secrets[block.Name].ID == "" &&
 			!slices.ContainsFunc(s.decodeInForce().Secrets, func(o config.SecretBlock) bool { return o.Name == block.Name }) {
 			names = append(names, block.Name)
 		}
@@ -159,7 +159,7 @@ func (s *Service) toMakeUp(c *candidate, dec *config.Decoded) (names []string) {
 
 // makeUp carries a random value, or the one that somebody has put on nodes already.
 func (r *Request) makeUp(name string) error {
-	st := r.backend.State()
+	st := r.Backend.State()
 	var value []byte
 	for _, d := range r.deliver(st, mapkeys.Sorted(st.Nodes), apitypes.DeliveryRequest{Verb: apitypes.DeliveryReveal, Name: name}) {
 		switch {

@@ -33,7 +33,7 @@ func secretValue(raw []byte) ([]byte, error) {
 
 // checkSecret refuses a value with which a file fails its check.
 func (r *Request) checkSecret(name string, value []byte) error {
-	st, c, values := r.backend.State(), r.backend.Cluster(), map[string][]byte{name: value}
+	st, c, values := r.Backend.State(), r.Backend.Cluster(), map[string][]byte{name: value}
 	if st.Deliveries.Secrets[name].ID == "" { // after a restore, the secrets of a file arrive one at a time
 		return nil
 	}
@@ -63,7 +63,7 @@ func (r *Request) fetchValue(st *state.State, id string) []byte {
 
 // resolveSecrets sets a candidate's secrets to the values that its commit changes, including those of a rollback.
 func (r *Request) resolveSecrets(c *candidate) (err error) {
-	st, values := r.backend.State(), map[string][]byte{}
+	st, values := r.Backend.State(), map[string][]byte{}
 	for name, raw := range c.Secrets {
 		if values[name], err = secretValue(raw); err != nil {
 			return err

@@ -35,7 +35,7 @@ type Service struct {
 	ACLs    grant.ACLs
 	Trail   *audit.Trail
 
-	backend backend.Extended
+	Backend backend.Extended
 	log     hclog.Logger
 	book    *refusals.Book
 	ended   <-chan struct{}
@@ -52,7 +52,7 @@ type Service struct {
 // New makes the service of a node. Waits end when ended is closed.
 func New(b backend.Extended, log hclog.Logger, book *refusals.Book, ended <-chan struct{}) *Service {
 	trail := &audit.Trail{Node: b.Self(), Book: book, Log: log, Propose: b.Propose}
-	return &Service{Catalog: backend.NewCatalog(b.Agents()), Trail: trail, backend: b, log: log, book: book, ended: ended, changing: make(chan struct{}, maxChanges), asking: make(chan struct{}, maxAsking)}
+	return &Service{Catalog: backend.NewCatalog(b.Agents()), Trail: trail, Backend: b, log: log, book: book, ended: ended, changing: make(chan struct{}, maxChanges), asking: make(chan struct{}, maxAsking)}
 }
 
 // Close drops the changes of attributes whose delay is not over.
@@ -60,7 +60,7 @@ func (s *Service) Close() { s.delayed.close() }
 
 // RightsOf is what a person may do now.
 func (s *Service) RightsOf(p apitypes.Person) apitypes.Rights {
-	return s.ACLs.RightsOf(s.backend.State(), p)
+	return s.ACLs.RightsOf(s.Backend.State(), p)
 }
 
 // Request is one request to a service: who asks, and how.
@@ -85,38 +85,38 @@ type Request struct {
 func (s *Service) catchUp(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, changeLimit)
 	defer cancel()
-	return s.backend.Sync(ctx)
+	return s.Backend.Sync(ctx)
 }
 
 // world returns the inputs of a preview other than the state.
 func (s *Service) world() preview.World {
-	w := preview.World{Cluster: s.backend.Cluster(), Now: time.Now()}
-	if locks := backend.ServicesOf(s.backend).Locks; locks != nil {
+	w := preview.World{Cluster: s.Backend.Cluster(), Now: time.Now()}
+	if locks := backend.ServicesOf(s.Backend).Locks; locks != nil {
 		w.Locks = locks.HeldOn
 	}
 	return w
 }
 
 func (s *Service) node(name string) (*state.Node, error) {
-	if n := s.backend.State().Nodes[name]; n != nil {
+	if n := s.Backend.State().Nodes[name]; n != nil {
 		return n, nil
 	}
-	return nil, backend.NoNode(s.backend, name)
+	return nil, backend.NoNode(s.Backend, name)
 }
 
 // activeOn are the nodes on which any part of a resource is active.
 func (s *Service) activeOn(name string) []string {
-	d, err := s.backend.Decision(time.Now())
+	d, err := s.Backend.Decision(time.Now())
 	if err != nil {
 		return nil
 	}
-	return lookup.ActiveNodes(s.backend.State(), d.Plan.Current, name)
+	return lookup.ActiveNodes(s.Backend.State(), d.Plan.Current, name)
 }
 
 // Wait tells what becomes of the change at an index, until nothing is left to do for it or ctx ends. The
 // operations of its object are waited for even if they were under way before.
 func (s *Service) Wait(ctx context.Context, index uint64, object string, tell func(apitypes.Event) error) {
-	follow.New(index, object, s.before.About(index, object)).Run(ctx, s.backend, s.ended, tell)
+	follow.New(index, object, s.before.About(index, object)).Run(ctx, s.Backend, s.ended, tell)
 }
 
 // The codes of what requests find by themselves. All else is found by rules.

@@ -23,7 +23,7 @@ const (
 )
 
 func (s *Service) issuer() (apitypes.Issuer, error) {
-	credentials := backend.ServicesOf(s.backend).Credentials
+	credentials := backend.ServicesOf(s.Backend).Credentials
 	if credentials == nil {
 		return nil, apitypes.Errorf(apitypes.NotApplicable, "this daemon does not offer remote access over HTTPS")
 	}
@@ -49,7 +49,7 @@ func (r *Request) SignIn(req apitypes.LinkRequest) (*apitypes.SignIn, error) {
 	if err != nil {
 		return nil, err
 	}
-	if r.backend.State().Config.Cluster.NoRemoteAccess {
+	if r.Backend.State().Config.Cluster.NoRemoteAccess {
 		return nil, apitypes.Errorf(apitypes.NotApplicable, "the cluster block has remote-access = false; to serve the dashboard locally, run 'crm dashboard --listen 127.0.0.1:8413'")
 	}
 	p, cred, err := r.Session(req)
@@ -176,7 +176,7 @@ func (r *Request) SignOut(req apitypes.SignOutRequest) (*apitypes.Change, error)
 func (s *Service) ownerIn(name string) string {
 	name, _, _ = strings.Cut(name, " (")
 	name = strings.TrimSpace(name)
-	if at := strings.LastIndexByte(name, '@'); at >= 0 && slices.Contains(backend.KnownNodes(s.backend), name[at+1:]) {
+	if at := strings.LastIndexByte(name, '@'); at >= 0 && slices.Contains(backend.KnownNodes(s.Backend), name[at+1:]) {
 		return name[:at]
 	}
 	return name
@@ -186,7 +186,7 @@ func (s *Service) ownerIn(name string) string {
 // log, so no node knows whether a name has any.
 func (s *Service) signedOutText(who string) string {
 	text := fmt.Sprintf("all existing sessions, links and tokens for %q are now invalid", who)
-	for _, c := range s.backend.State().Certificates {
+	for _, c := range s.Backend.State().Certificates {
 		if c.Name == who && grant.CertificateInfo(c).State == "valid" {
 			return text + "; the certificate stays valid until 'crm access revoke " + who + "'"
 		}

@@ -13,7 +13,7 @@ import (
 // Shutdown stops the whole cluster, or takes that back. The answer comes when all members have left, since no
 // daemon can be asked after that.
 func (r *Request) Shutdown(req apitypes.ShutdownRequest) (*apitypes.Change, error) {
-	name := "cluster " + r.backend.Cluster().Name
+	name := "cluster " + r.Backend.Cluster().Name
 	ch := Change{
 		Intent: guard.Intent{Verb: guard.Shutdown, Force: req.Force}, Text: name + " stops",
 		Commands: []state.Command{{SetShutdown: &state.SetShutdown{Cancel: req.Cancel}}},
@@ -21,14 +21,14 @@ func (r *Request) Shutdown(req apitypes.ShutdownRequest) (*apitypes.Change, erro
 	if req.Cancel {
 		ch.Verb, ch.Text = guard.Record, name+" keeps running"
 	}
-	before := r.backend.State()
+	before := r.Backend.State()
 	answer, err := r.Submit(ch)
 	if err != nil || req.Cancel || r.DryRun || r.Hurried {
 		return answer, err
 	}
 	for {
-		changed := r.backend.Changed()
-		switch st := r.backend.State(); {
+		changed := r.Backend.Changed()
+		switch st := r.Backend.State(); {
 		case st.Shutdown == nil:
 			return nil, apitypes.Errorf(apitypes.NotApplicable, "%s keeps running: its stop was cancelled", name)
 		case st.Shutdown.Over:

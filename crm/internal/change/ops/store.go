@@ -18,15 +18,15 @@ var errNoStore = apitypes.Errorf(apitypes.NoSuch, "the coordination store is not
 
 // Store has the figures of this node's copy of the applications' store.
 func (r *Request) Store() (*apitypes.Store, error) {
-	if backend.StoreOf(r.backend) == nil {
+	if backend.StoreOf(r.Backend) == nil {
 		return nil, errNoStore
 	}
-	return backend.DescribeStore(r.backend), nil
+	return backend.DescribeStore(r.Backend), nil
 }
 
 // DumpStore has all keys. A backup is needed most without quorum, so then they are those of this node's copy.
 func (r *Request) DumpStore() (*transfer.Stream, error) {
-	s := backend.StoreOf(r.backend)
+	s := backend.StoreOf(r.Backend)
 	if s == nil {
 		return nil, errNoStore
 	}
@@ -41,7 +41,7 @@ func (r *Request) DumpStore() (*transfer.Stream, error) {
 
 // LoadStore takes a piece of an import or a restore.
 func (r *Request) LoadStore(piece kv.Load) (*kv.Loaded, error) {
-	s := backend.StoreOf(r.backend)
+	s := backend.StoreOf(r.Backend)
 	if s == nil {
 		return nil, errNoStore
 	}

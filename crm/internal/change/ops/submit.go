@@ -58,13 +58,13 @@ func (r *Request) Submit(ch Change) (*apitypes.Change, error) {
 				return nil, err
 			}
 		}
-		from := r.backend.State()
+		from := r.Backend.State()
 		answer, err := r.submitOn(from, ch)
 		if err == nil || apitypes.AsError(err).Kind != apitypes.Stale || r.DryRun || r.Ctx.Err() != nil {
 			return answer, err
 		}
 		// Another change came first. It may have been an earlier try of this very request.
-		if now := r.backend.State(); !now.Overtakes(from.Index) || !ch.Verb.In(inTurn) && !now.Unchanged(ch.last(), time.Now()) {
+		if now := r.Backend.State(); !now.Overtakes(from.Index) || !ch.Verb.In(inTurn) && !now.Unchanged(ch.last(), time.Now()) {
 			return nil, err
 		}
 	}
@@ -82,7 +82,7 @@ func (r *Request) submitOn(from *state.State, ch Change) (*apitypes.Change, erro
 	}
 	notes, probed, err := r.probeReleased(ch, p, verdict)
 	if probed {
-		from = r.backend.State()
+		from = r.Backend.State()
 		p, verdict, err = r.judge(from, ch, answers)
 	}
 	if err != nil {
@@ -148,7 +148,7 @@ func (r *Request) judge(from *state.State, ch Change, answers *inquiry.Answers) 
 
 // compare previews the change from one state to another. The controller's decision on the present state is at hand.
 func (s *Service) compare(w preview.World, present, from, to *state.State) (*preview.Preview, error) {
-	before, err := s.backend.Decision(w.Now)
+	before, err := s.Backend.Decision(w.Now)
 	if err != nil || before.Index != present.Index {
 		if before, err = w.Decide(present); err != nil {
 			return nil, err
@@ -173,7 +173,7 @@ func (r *Request) unchanged(st *state.State, ch Change) *apitypes.Change {
 		verdict.FillChange(answer)
 		answer.Partly = len(answer.Held) > 0 && managesSome(p, ch.Intent)
 	}
-	r.before.PutUnchanged(st.Index, ch.Object, follow.Before(r.backend, cmd, nil, time.Now()))
+	r.before.PutUnchanged(st.Index, ch.Object, follow.Before(r.Backend, cmd, nil, time.Now()))
 	return answer
 }
 
@@ -229,8 +229,8 @@ func (s *Service) propose(ctx context.Context, cmd state.Command, foreseen *foll
 	}
 	wait, cancel := context.WithTimeout(ctx, changeLimit)
 	defer cancel()
-	before := follow.Before(s.backend, cmd, foreseen, time.Now())
-	out, err := s.backend.Propose(wait, cmd)
+	before := follow.Before(s.Backend, cmd, foreseen, time.Now())
+	out, err := s.Backend.Propose(wait, cmd)
 	if err != nil {
 		return nil, err
 	}
@@ -253,7 +253,7 @@ type onceKey struct{}
 // before, or overtakes this one, it returns that change instead.
 func (s *Service) UnlessDone(ctx context.Context, mark state.Once, act func(context.Context) error) (*apitypes.Change, error) {
 	done := func() bool {
-		_, done := s.backend.State().DoneWith(mark.Key)
+		_, done := s.Backend.State().DoneWith(mark.Key)
 		return done
 	}
 	var err error
@@ -265,7 +265,7 @@ func (s *Service) UnlessDone(ctx context.Context, mark state.Once, act func(cont
 			return nil, nil
 		}
 	}
-	st := s.backend.State()
+	st := s.Backend.State()
 	switch first, found := st.DoneWith(mark.Key); {
 	case !found:
 		return nil, cmp.Or(err, error(ErrForgotten))

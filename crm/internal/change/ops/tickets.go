@@ -14,7 +14,7 @@ import (
 
 // Tickets lists the tickets. Without quorum it answers with what this node knows.
 func (r *Request) Tickets() ([]apitypes.Ticket, error) {
-	st, fresh := backend.Fresh(r.Ctx, r.backend)
+	st, fresh := backend.Fresh(r.Ctx, r.Backend)
 	d, err := r.world().Decide(st)
 	if err != nil {
 		return nil, err
@@ -39,7 +39,7 @@ func (r *Request) ChangeTicket(name, verb string, req apitypes.TicketRequest) (*
 		return nil, apitypes.Errorf(apitypes.BadRequest, "%s", refused.Text)
 	}
 	// The revocation of a misspelled name must not succeed, because the real ticket would stay granted.
-	if st, _ := backend.Fresh(r.Ctx, r.backend); verb != "grant" && verb != "update" && !slices.Contains(st.TicketNames(), name) {
+	if st, _ := backend.Fresh(r.Ctx, r.Backend); verb != "grant" && verb != "update" && !slices.Contains(st.TicketNames(), name) {
 		return nil, apitypes.Errorf(apitypes.NoSuch, "there is no ticket %s: see 'crm ticket list'", name)
 	}
 	set.IfChanged, set.Attributes = req.IfRevision, req.Attributes

@@ -15,7 +15,7 @@ import (
 
 // treeFor returns the store for a request about a path.
 func (r *Request) treeFor(path string) (*replica.Service, error) {
-	s := backend.StoreOf(r.backend)
+	s := backend.StoreOf(r.Backend)
 	switch {
 	case s == nil:
 		return nil, errNoStore
@@ -88,7 +88,7 @@ func (r *Request) SetZnodeACL(req apitypes.ZnodeACL) (*apitypes.ZnodesChanged, e
 		}
 		acl = append(acl, entry)
 	}
-	if s := backend.StoreOf(r.backend); s != nil && s.Log.View().Format < settings.AccessFormat {
+	if s := backend.StoreOf(r.Backend); s != nil && s.Log.View().Format < settings.AccessFormat {
 		return nil, apitypes.Errorf(apitypes.NotApplicable, "an ACL cannot be set while a member runs release 0.4 or older: upgrade all nodes first")
 	}
 	reply, err := r.changeTree(znode.Op{Kind: znode.Protect, Path: req.Path, Recursive: req.Recursive, ACL: acl}, fmt.Sprintf("set the ACL %q on", znode.Mask(acl)))
@@ -108,7 +108,7 @@ func (r *Request) changeTree(op znode.Op, verb string) (reply zkwire.Reply, err 
 		what += " and its descendants"
 	}
 	err = r.Trail.Before(r.Ctx, r.By, what, func() error {
-		result := backend.StoreOf(r.backend).Do(r.Ctx, kv.Op{Tree: znode.Ops{op}})
+		result := backend.StoreOf(r.Backend).Do(r.Ctx, kv.Op{Tree: znode.Ops{op}})
 		if result.Err != nil {
 			return apitypes.StoreError(result.Err)
 		}

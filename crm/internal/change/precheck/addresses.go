@@ -79,15 +79,15 @@ func (m Machine) byVip(names, params map[string]string, judged func(judge, map[s
 	return Answer{Status: r.Status, Code: r.Code, Reason: text, Lasting: r.Lasting, Inner: true}, true
 }
 
-// addressesIn are the addresses among the parameters of a configuration's resources.
-func addressesIn(c *policy.Config) map[string]bool {
+// AddressesIn are the addresses among the parameters of a configuration's resources.
+func AddressesIn(c *policy.Config) map[string]bool {
 	out := map[string]bool{}
 	var walk func([]policy.Resource)
 	walk = func(list []policy.Resource) {
 		for _, r := range list {
 			for _, set := range r.Params {
 				for _, p := range set.Pairs {
-					if ip, ok := addressIn(p.Value); ok {
+					if ip, ok := AddressIn(p.Value); ok {
 						out[ip] = true
 					}
 				}
@@ -102,8 +102,8 @@ func addressesIn(c *policy.Config) map[string]bool {
 	return out
 }
 
-// addressIn is the address that a parameter names, with or without a prefix.
-func addressIn(value string) (string, bool) {
+// AddressIn is the address that a parameter names, with or without a prefix.
+func AddressIn(value string) (string, bool) {
 	text, _, _ := strings.Cut(value, "/")
 	ip, err := netip.ParseAddr(text)
 	return ip.Unmap().String(), err == nil

@@ -43,14 +43,14 @@ func (r *Round) AskForAlerts(before func() []config.Alert, after []config.Alert)
 		known[a.Name] = needsOf(a)
 	}
 	for _, a := range after {
-		q := AskAlert.about(a.Name)
+		q := AskAlert.About(a.Name)
 		if q.Params = needsOf(a); maps.Equal(q.Params, known[a.Name]) {
 			continue
 		}
 		for _, node := range r.members() {
-			r.ask(node, q, func(answer Answer) {
+			r.Ask(node, q, func(answer Answer) {
 				answer.Reason = alertLacks(a.Name, answer)
-				r.remarks.note(node, answer, finding.Finding{Object: a.Name})
+				r.Remarks.Note(node, answer, finding.Finding{Object: a.Name})
 			})
 		}
 	}

@@ -14,7 +14,7 @@ import (
 // AskForDaemonPorts asks the members whether a new port of the daemon is free. The daemon would take it at the
 // program's next stop, and the program could not start again. Releases accepted any health-port, so that only warns.
 func (r *Round) AskForDaemonPorts(after config.Cluster, addresses map[string][]string) {
-	before := r.state.Config.Cluster
+	before := r.State.Config.Cluster
 	for _, p := range []struct {
 		argument string
 		port     int
@@ -24,14 +24,14 @@ func (r *Round) AskForDaemonPorts(after config.Cluster, addresses map[string][]s
 			continue
 		}
 		for _, node := range r.members() {
-			q := AskDaemonPort.about(p.argument, "port", strconv.Itoa(p.port))
+			q := AskDaemonPort.About(p.argument, "port", strconv.Itoa(p.port))
 			if len(addresses[node]) > 0 {
 				q.Params["address"] = addresses[node][0]
 			}
-			r.ask(node, q, func(a Answer) {
+			r.Ask(node, q, func(a Answer) {
 				if a.Reason != "" {
 					f := finding.Finding{Code: a.Finding, Level: p.level, At: after.Pos, Text: fmt.Sprintf("%s = %d: another program listens on this port; if that program stops, Holdfast will take the port, and the program will fail to restart", p.argument, p.port)}
-					r.remarks[f] = append(r.remarks[f], node)
+					r.Remarks[f] = append(r.Remarks[f], node)
 				}
 			})
 		}

@@ -95,7 +95,7 @@ func (r *Round) Compare(before, after []config.Disk) {
 	found := &disks{all: after, numbers: map[string]map[string]string{}}
 	names, nodes := map[string]string{}, map[string]bool{}
 	for _, d := range before {
-		if !slices.ContainsFunc(after, func(a config.Disk) bool { return a.Resource == d.Resource && a.Name == d.Name }) && r.state.RunsElsewhere(d.Resource, "") {
+		if !slices.ContainsFunc(after, func(a config.Disk) bool { return a.Resource == d.Resource && a.Name == d.Name }) && r.State.RunsElsewhere(d.Resource, "") {
 			found.former = append(found.former, d)
 			names[d.Name] = ""
 		}
@@ -103,16 +103,16 @@ func (r *Round) Compare(before, after []config.Disk) {
 	for _, d := range after {
 		found.fresh = append(found.fresh, !known[key{d.Resource, d.Top, d.Name}])
 		names[d.Name] = ""
-		for _, node := range r.places[d.Resource] {
+		for _, node := range r.Places[d.Resource] {
 			nodes[node] = true
 		}
 	}
 	if len(names) < 2 || !slices.Contains(found.fresh, true) {
 		return
 	}
-	r.judge(found.findings)
+	r.Judge(found.findings)
 	for node := range nodes {
-		q := AskDevices.about("disks")
+		q := AskDevices.About("disks")
 		q.Params, q.take = names, func(a Answer) { found.numbers[node] = a.Devices }
 		r.Questions[node] = slices.Insert(r.Questions[node], 0, q) // it takes no time, and matters most
 	}
@@ -192,7 +192,7 @@ func aliased(d config.Disk, nodes []string, text string) finding.Finding {
 	if d.IsUnit() && !d.IsMount() {
 		f.Code = UnitAlias
 	}
-	return on(nodes, f)
+	return OnNodes(nodes, f)
 }
 
 // kindOf is what two names both stand for.

@@ -42,11 +42,11 @@ func reliedOn(before, after *policy.Config) (devices []string) {
 
 // AskForWatchdog asks the members whether they have the device of a new or changed watchdog block.
 func (r *Round) AskForWatchdog(after *config.Watchdog) {
-	if before := r.state.Config.Cluster; after == nil || before.WatchdogMS > 0 && before.Watchdog == after.Device {
+	if before := r.State.Config.Cluster; after == nil || before.WatchdogMS > 0 && before.Watchdog == after.Device {
 		return
 	}
 	for _, node := range r.members() {
-		r.ask(node, AskWatchdog.about("watchdog", "device", after.Device), func(a Answer) { r.remarks.note(node, a, finding.Finding{Object: after.Device}) })
+		r.Ask(node, AskWatchdog.About("watchdog", "device", after.Device), func(a Answer) { r.Remarks.Note(node, a, finding.Finding{Object: after.Device}) })
 	}
 }
 

@@ -32,12 +32,12 @@ type fileTrial struct {
 
 // fileTrials are those of each node under a configuration, by path.
 func (r *Round) fileTrials(c *policy.Config, files []file.Spec, addresses map[string][]string) map[string]map[string]fileTrial {
-	with := *r.state
+	with := *r.State
 	with.Config.Policy, with.Removed = c, nil
-	if c == r.after {
+	if c == r.After {
 		with.Jobs = r.jobs
 	}
-	out, gets, facts := map[string]map[string]fileTrial{}, with.GetsFile(r.now), with.FileFacts(addresses)
+	out, gets, facts := map[string]map[string]fileTrial{}, with.GetsFile(r.Now), with.FileFacts(addresses)
 	for _, f := range files {
 		out[f.Path] = map[string]fileTrial{}
 		for node := range with.Nodes {
@@ -59,18 +59,18 @@ func (r *Round) AskForFiles(before []file.Spec, after []config.File, addresses m
 	for _, f := range before {
 		if !slices.ContainsFunc(after, func(o config.File) bool { return o.Path == f.Path }) {
 			stays := finding.New(FileStays, finding.Warn, "%s stays on the nodes unchanged; any file that it replaced is saved as /var/lib/holdfast/replaced%[1]s", f.Path)
-			r.judge(func() finding.List { return finding.List{stays} })
+			r.Judge(func() finding.List { return finding.List{stays} })
 		}
 	}
 	if len(after) == 0 {
 		return
 	}
-	old, next := r.fileTrials(r.state.Config.Policy, before, addresses), r.fileTrials(r.after, config.FileSpecs(after), addresses)
+	old, next := r.fileTrials(r.State.Config.Policy, before, addresses), r.fileTrials(r.After, config.FileSpecs(after), addresses)
 	specs, answers := config.FileSpecs(after), map[string]map[string]Answer{} // by path and node
 	for _, f := range after {
 		answers[f.Path] = map[string]Answer{}
 	}
-	for _, node := range mapkeys.Sorted(r.state.Nodes) {
+	for _, node := range mapkeys.Sorted(r.State.Nodes) {
 		own := lists.Filter(specs, func(f file.Spec) bool { _, gets := next[f.Path][node]; return gets })
 		changed := file.WithSets(own, func(f file.Spec) bool {
 			return !reflect.DeepEqual(next[f.Path][node], old[f.Path][node]) || slices.ContainsFunc(f.Secrets, func(name string) bool { return secrets[name] != nil })
@@ -87,9 +87,9 @@ func (r *Round) AskForFiles(before []file.Spec, after []config.File, addresses m
 		if len(answers[f.Path]) == 0 {
 			continue
 		}
-		r.judge(func() finding.List { return judgeFile(f, answers[f.Path]) })
+		r.Judge(func() finding.List { return judgeFile(f, answers[f.Path]) })
 		for _, resource := range f.On {
-			for part := range state.Descendants(state.FindResource(r.after, resource)) {
+			for part := range state.Descendants(state.FindResource(r.After, resource)) {
 				r.awaited[part] = true
 			}
 		}
@@ -98,7 +98,7 @@ func (r *Round) AskForFiles(before []file.Spec, after []config.File, addresses m
 
 // askTogether asks a member about several files in one question. For an offline node it only renders them.
 func (r *Round) askTogether(node string, trials []fileTrial, take func(path string, a Answer)) {
-	all, member := trials[0], r.state.Nodes[node].Phase == state.PhaseMember
+	all, member := trials[0], r.State.Nodes[node].Phase == state.PhaseMember
 	all.More = lists.Map(trials[1:], func(t fileTrial) file.Spec { return t.Spec })
 	for _, t := range trials {
 		if t.Spec.Template {
@@ -111,7 +111,7 @@ func (r *Round) askTogether(node string, trials []fileTrial, take func(path stri
 		}
 	}
 	if member {
-		r.ask(node, all.question(), func(a Answer) {
+		r.Ask(node, all.question(), func(a Answer) {
 			take(all.Spec.Path, a)
 			for _, f := range all.More {
 				take(f.Path, a.Files[f.Path])
@@ -124,7 +124,7 @@ func (t fileTrial) specs() []file.Spec { return append([]file.Spec{t.Spec}, t.Mo
 
 func (t fileTrial) question() Question {
 	text, _ := json.Marshal(t) // it has only strings and numbers
-	q := AskFile.about(t.Spec.Path, "trial", string(text))
+	q := AskFile.About(t.Spec.Path, "trial", string(text))
 	for _, f := range t.specs() {
 		for _, name := range f.Secrets {
 			q.Params["secret "+name] = secretref.Ref(name)
@@ -136,7 +136,7 @@ func (t fileTrial) question() Question {
 func judgeFile(f config.File, answers map[string]Answer) finding.List {
 	found := remarks{}
 	for node, a := range answers {
-		found.note(node, a, finding.Finding{Object: f.Path, At: f.Pos, Text: f.Path + ": "})
+		found.Note(node, a, finding.Finding{Object: f.Path, At: f.Pos, Text: f.Path + ": "})
 	}
 	out := found.findings()
 	for i := range out {

@@ -37,7 +37,7 @@ func jobNeeds(j *jobstate.Spec) map[string]string {
 func (r *Round) AskForJobs(before jobstate.Book, after []config.Job, files []config.File) {
 	r.jobs.Edit(0, 0).Configure(lists.Map(after, func(j config.Job) jobstate.Spec { return j.Spec }))
 	for _, j := range after {
-		q := AskJob.about(j.Name)
+		q := AskJob.About(j.Name)
 		if q.Params = jobNeeds(&j.Spec); before.Jobs[j.Name] != nil && maps.Equal(q.Params, jobNeeds(before.Jobs[j.Name].Spec)) {
 			continue
 		}
@@ -48,10 +48,10 @@ func (r *Round) AskForJobs(before jobstate.Book, after []config.Job, files []con
 			if slices.Contains(j.Nodes, jobstate.Tie{Name: node, Score: -jobstate.Infinity}) {
 				continue
 			}
-			r.ask(node, q, func(a Answer) {
+			r.Ask(node, q, func(a Answer) {
 				if lacks := slices.DeleteFunc(append(lists.Map(a.Missing, Secret.String), a.Reason), func(s string) bool { return s == "" }); len(lacks) > 0 {
 					a.Reason = "job " + j.Name + " cannot start there: " + strings.Join(lacks, "; ")
-					r.remarks.note(node, a, finding.Finding{Object: j.Name, At: j.Pos})
+					r.Remarks.Note(node, a, finding.Finding{Object: j.Name, At: j.Pos})
 				}
 			})
 		}

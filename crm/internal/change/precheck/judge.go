@@ -46,7 +46,7 @@ func Judge(cases []Case) (out finding.List) {
 		}
 	}
 	for i, f := range out {
-		out[i] = on(nodes[f.Text], f)
+		out[i] = OnNodes(nodes[f.Text], f)
 	}
 	return out
 }
@@ -175,14 +175,14 @@ func (c *Case) volumeIsElsewhere(a Answer) bool {
 // hasAllOn says whether the resource needs others, and all of them run on a node and stay as they are.
 func (c *Case) hasAllOn(node string) bool {
 	return c.round != nil && !c.Alone && !slices.ContainsFunc(c.needs.before(c.Resource), func(r *policy.Resource) bool {
-		return c.round.cases[r.ID] != nil || !activeOn(c.round.state, r.ID)[node]
+		return c.round.Cases[r.ID] != nil || !ActiveOn(c.round.State, r.ID)[node]
 	})
 }
 
 // stopsService says whether something that runs is stopped for the change of this resource.
 func (c *Case) stopsService() bool {
 	return len(c.Active) > 0 || c.round != nil && slices.ContainsFunc(c.needs.followers(c.Resource), func(name string) bool {
-		return len(c.round.state.Instances(name)) > 0
+		return len(c.round.State.Instances(name)) > 0
 	})
 }
 

@@ -65,7 +65,7 @@ func readKeepalived(root string) keepalivedHolds {
 			if strings.HasPrefix(words[0], "virtual_ipaddress") && words[1] == "{" { // a block on one line
 				words = words[2:]
 			}
-			if ip, ok := addressIn(words[0]); ok {
+			if ip, ok := AddressIn(words[0]); ok {
 				k.addresses[ip] = true
 			}
 			if words[0] == "vrrp_script" && words[1] != "" {
@@ -80,7 +80,7 @@ func readKeepalived(root string) keepalivedHolds {
 func KeepalivedRival(root string, resources []policy.Action) string {
 	k := readKeepalived(root)
 	for _, a := range resources {
-		if ip, _ := addressIn(a.Params["ip"]); a.Class == vip.Class && a.Type == vip.Type && k.addresses[ip] {
+		if ip, _ := AddressIn(a.Params["ip"]); a.Class == vip.Class && a.Type == vip.Type && k.addresses[ip] {
 			return "keepalived runs or starts at boot, and manages the address " + ip + " of " + a.Resource + ", so two nodes would hold it; run: systemctl disable --now keepalived"
 		}
 	}
@@ -92,7 +92,7 @@ func KeepalivedRival(root string, resources []policy.Action) string {
 // so [agents.Result.Taken] replaces its reason.
 func (k keepalivedHolds) explain(q Question, params map[string]string, a Answer, taken string) Answer {
 	const remark = "keepalived runs or starts at boot with the same addresses, which would cause address conflicts; before you apply, run: systemctl disable --now keepalived"
-	ip, _ := addressIn(params["ip"])
+	ip, _ := AddressIn(params["ip"])
 	script, _ := track.Read(state.BaseName(q.Resource), q.Agent, params)
 	if a.Code == agents.ErrConfigured || !(q.Agent == vip && k.addresses[ip]) && !k.scripts[script.Attribute] {
 		return a

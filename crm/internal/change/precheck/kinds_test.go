@@ -21,7 +21,7 @@ func TestQuestionsTravelAsInTheReleases(t *testing.T) {
 	}
 	for kind, name := range released {
 		want := `{"resource":"r","agent":{"class":"` + name[0] + `","type":"` + name[1] + `"},"params":{"a":"b"},"timeout":0}`
-		if got, err := json.Marshal(kind.about("r", "a", "b")); err != nil || string(got) != want {
+		if got, err := json.Marshal(kind.About("r", "a", "b")); err != nil || string(got) != want {
 			t.Errorf("sent: %s, %v", got, err)
 		}
 		var q Question
@@ -36,7 +36,7 @@ func TestAnswersOfOlderMembers(t *testing.T) {
 	for _, node := range []string{"n1", "n2"} {
 		st.Nodes[node] = &state.Node{Name: node, Phase: state.PhaseMember}
 	}
-	r := newRound(st, time.Now())
+	r := NewRound(st, time.Now())
 	r.AskForWatchdog(&config.Watchdog{Device: "/dev/watchdog"})
 	r.Take("n1", []Answer{{Reason: "there is none"}})
 	r.Take("n2", []Answer{{Status: agents.NotInstalled, Code: agents.ErrInstalled, Reason: `there is no class "watchdog"`}})

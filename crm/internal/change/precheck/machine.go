@@ -125,7 +125,7 @@ func (m Machine) validate(ctx context.Context, q Question) Answer {
 	if r.Code == agents.OK {
 		if taken, found := m.taken(ctx, q, params); found {
 			taken.Finding = AddressInUse
-			if ip, _ := addressIn(params["ip"]); m.keepalived.addresses[ip] {
+			if ip, _ := AddressIn(params["ip"]); m.keepalived.addresses[ip] {
 				taken.Reason = "parameter ip: another machine has " + ip + ", which is in the configuration of keepalived; before you apply, run on every node: systemctl disable --now keepalived"
 			} else if q.Agent == vip {
 				taken.Reason += ", or check-duplicate = false if the network answers for reserved ones"

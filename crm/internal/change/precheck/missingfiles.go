@@ -48,7 +48,7 @@ func mayBring(before []*policy.Resource, paths []string) bool {
 }
 
 func directoriesOf(r *policy.Resource) (dirs []string) {
-	for _, dir := range append(paramValues(r, "directory"), paramValues(r, "data")...) {
+	for _, dir := range append(ParamValues(r, "directory"), ParamValues(r, "data")...) {
 		dirs = append(dirs, filepath.Clean(dir))
 	}
 	return dirs
@@ -150,7 +150,7 @@ func (r *Round) askForChecks(before, after *policy.Config) {
 	known := map[[2]string]bool{}
 	state.EachResource(before, func(res *policy.Resource) {
 		for _, c := range ChecksOf(res) {
-			known[[2]string{res.ID, c.String()}] = r.cases[res.ID] == nil
+			known[[2]string{res.ID, c.String()}] = r.Cases[res.ID] == nil
 		}
 	})
 	mounts := mountPoints(after)
@@ -159,11 +159,11 @@ func (r *Round) askForChecks(before, after *policy.Config) {
 		if len(checks) == 0 {
 			return
 		}
-		for _, node := range r.places[res.ID] {
-			r.ask(node, AskCheckPrograms.about(res.ID, "checks", check.Text(checks...)), func(a Answer) {
+		for _, node := range r.Places[res.ID] {
+			r.Ask(node, AskCheckPrograms.About(res.ID, "checks", check.Text(checks...)), func(a Answer) {
 				// Where the checks were tried, the trial tells of it.
-				if !slices.ContainsFunc(r.Questions[node], func(q Question) bool { return q.Kind() == AskTrial && q.Resource == res.ID && !q.aside }) {
-					r.remarks.note(node, a, finding.Finding{Resource: res.ID, Text: uncheckedText(res.ID)})
+				if !slices.ContainsFunc(r.Questions[node], func(q Question) bool { return q.Kind() == AskTrial && q.Resource == res.ID && !q.Aside }) {
+					r.Remarks.Note(node, a, finding.Finding{Resource: res.ID, Text: uncheckedText(res.ID)})
 				}
 			})
 		}
@@ -198,8 +198,8 @@ func lacksHardware(agent agents.Spec, params map[string]string) (a Answer, found
 	return Answer{}, false
 }
 
-// paramValues returns the values of a parameter in all sets of a resource.
-func paramValues(r *policy.Resource, name string) (values []string) {
+// ParamValues returns the values of a parameter in all sets of a resource.
+func ParamValues(r *policy.Resource, name string) (values []string) {
 	for _, set := range r.Params {
 		for _, p := range set.Pairs {
 			if p.Name == name {

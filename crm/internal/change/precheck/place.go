@@ -41,7 +41,7 @@ func NewArrivals(st *state.State, now time.Time, coming map[string][]string) *Ar
 // Place asks one node whether it could take resources over that run, and are about to be stopped
 // where they are. parts are the names of the primitives.
 func (v *Arrivals) Place(parts map[string]bool, node string) *Round {
-	r := newRound(v.state, v.now)
+	r := NewRound(v.state, v.now)
 	for _, a := range v.validations[node] {
 		if !parts[state.BaseName(a.Resource)] {
 			continue
@@ -51,24 +51,24 @@ func (v *Arrivals) Place(parts map[string]bool, node string) *Round {
 			a.Meta = with(a.Meta, ReplacesDevice)
 		}
 		r.add(a, v.needs)
-		r.places[state.BaseName(a.Resource)] = []string{node}
+		r.Places[state.BaseName(a.Resource)] = []string{node}
 	}
 	r.askForChecks(&policy.Config{}, v.state.Config.Policy)
 	return r
 }
 
 // Unchecked tells of the checks that the node which was asked could not make, and of its firewall. They keep nothing from starting.
-func (r *Round) Unchecked() []string { return r.remarks.findings().Texts() }
+func (r *Round) Unchecked() []string { return r.Remarks.findings().Texts() }
 
 // ObstaclesOf are what would make a primitive's start fail on the node that was asked. What may only be
 // missing because another resource is not active there yet is none, and neither is a remark.
 func (r *Round) ObstaclesOf(name string) []string {
-	if r.cases[name] == nil {
+	if r.Cases[name] == nil {
 		return nil
 	}
 	var out []string
-	for _, a := range r.cases[name].Answers {
-		out = append(out, r.cases[name].obstacles(a)...)
+	for _, a := range r.Cases[name].Answers {
+		out = append(out, r.Cases[name].obstacles(a)...)
 	}
 	return out
 }
@@ -85,12 +85,12 @@ func (c *Case) obstacles(a Answer) (out []string) {
 // DoubtsOf are the files and programs that other people's agents miss, which are no obstacles, and that no
 // resource before the primitive explains. Such an agent may be wrong, so they refuse nothing.
 func (r *Round) DoubtsOf(name string) []string {
-	if r.cases[name] == nil {
+	if r.Cases[name] == nil {
 		return nil
 	}
 	var out []string
-	for _, a := range r.cases[name].Answers {
-		out = append(out, r.cases[name].doubts(a)...)
+	for _, a := range r.Cases[name].Answers {
+		out = append(out, r.Cases[name].doubts(a)...)
 	}
 	return out
 }
@@ -113,7 +113,7 @@ type Replica interface {
 // CatchUp asks a node to wait, for limit at most, until its replica of a resource with a built-in
 // agent has caught up. See [Answer.Behind].
 func CatchUp(resource, agent string, limit time.Duration) Question {
-	q := AskCatchUp.about(resource, "agent", agent)
+	q := AskCatchUp.About(resource, "agent", agent)
 	q.Timeout = limit
 	return q
 }

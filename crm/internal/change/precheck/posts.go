@@ -130,7 +130,7 @@ func withoutRemark(reason, last string) string {
 }
 
 func checksPost(resource string, checks []check.Check) Post {
-	p := Post{Question: AskCheckPrograms.about(resource, "checks", check.Text(checks...)), Subject: resource, codes: []finding.Code{CheckProgramMissing}}
+	p := Post{Question: AskCheckPrograms.About(resource, "checks", check.Text(checks...)), Subject: resource, codes: []finding.Code{CheckProgramMissing}}
 	p.judge = func(a Answer) fault.List {
 		if a.Reason == "" {
 			return nil
@@ -141,7 +141,7 @@ func checksPost(resource string, checks []check.Check) Post {
 }
 
 func alertPost(name string, needs map[string]string) Post {
-	p := Post{Question: AskAlert.about(name), Subject: name, codes: []finding.Code{AlertUndeliverable}}
+	p := Post{Question: AskAlert.About(name), Subject: name, codes: []finding.Code{AlertUndeliverable}}
 	p.Params, p.judge = needs, func(a Answer) fault.List {
 		if text := alertLacks(name, a); text != "" {
 			return fault.List{{Code: AlertUndeliverable, Object: name, Text: text}}

@@ -21,7 +21,7 @@ type Question struct {
 	Timeout  time.Duration     `json:"timeout"`
 
 	take  func(Answer) // what the asking round does with the answer
-	aside bool         `json:"-"` // marks a trial that does not report the checks which the node cannot run
+	Aside bool         `json:"-"` // marks a trial that does not report the checks which the node cannot run
 }
 
 // runsElsewhere is what the Meta of a question says ("true") when another node runs the
@@ -159,8 +159,8 @@ var kinds = [...]struct {
 	AskDaemonPort:    {agents.Spec{Class: "daemon", Type: "port"}, Machine.daemonPort, PortInUse},
 }
 
-// about makes a question of this kind. params are names and values in turn.
-func (k Kind) about(subject string, params ...string) Question {
+// About makes a question of this kind. params are names and values in turn.
+func (k Kind) About(subject string, params ...string) Question {
 	q := Question{Resource: subject, Agent: kinds[k].wire, Params: map[string]string{}}
 	for ; len(params) > 1; params = params[2:] {
 		q.Params[params[0]] = params[1]

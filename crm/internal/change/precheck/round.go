@@ -25,25 +25,25 @@ type Round struct {
 	Questions map[string][]Question // by node
 	More      bool                  // there are other nodes, which nobody asks
 
-	cases map[string]*Case // by the configured name of the resource
-	order []string         // of the cases, as configured
+	Cases     map[string]*Case // by the configured name of the resource
+	CaseOrder []string         // of the cases, as configured
 
-	places map[string][]string // the nodes that may run a resource, by its configured name
-	state  *state.State        // before the change
+	Places map[string][]string // the nodes that may run a resource, by its configured name
+	State  *state.State        // before the change
 	jobs   jobstate.Book       // after the change; AskForJobs sets it
-	after  *policy.Config      // of a change
-	now    time.Time
+	After  *policy.Config      // of a change
+	Now    time.Time
 
 	judges  []func() finding.List // of the questions other than validations, called once the answers are in
-	remarks remarks
+	Remarks remarks
 	awaited map[string]bool // the resources for which the change brings a file
 }
 
-// newRound returns a round without questions.
-func newRound(st *state.State, now time.Time) *Round {
+// NewRound returns a round without questions.
+func NewRound(st *state.State, now time.Time) *Round {
 	return &Round{
-		Questions: map[string][]Question{}, cases: map[string]*Case{}, places: map[string][]string{}, state: st, now: now,
-		remarks: remarks{}, awaited: map[string]bool{},
+		Questions: map[string][]Question{}, Cases: map[string]*Case{}, Places: map[string][]string{}, State: st, Now: now,
+		Remarks: remarks{}, awaited: map[string]bool{},
 	}
 }
 
@@ -60,13 +60,13 @@ func Changes(st *state.State, now time.Time, before, after *policy.Config) *Roun
 		agent  agents.Spec
 		params map[string]string
 	}
-	known, inForce, addresses := map[place]call{}, map[string]bool{}, addressesIn(st.InForce())
+	known, inForce, addresses := map[place]call{}, map[string]bool{}, AddressesIn(st.InForce())
 	for a := range Possible(input(before)) {
 		known[place{a.Resource, a.Node}] = call{specOf(a), a.Params}
 		inForce[state.BaseName(a.Resource)] = true
 	}
-	r := newRound(st, now)
-	r.after = after
+	r := NewRound(st, now)
+	r.After = after
 	losesDevice := slices.ContainsFunc(before.Resources, func(d policy.Resource) bool {
 		return d.Class == "stonith" && state.FindResource(after, d.ID) == nil
 	})
@@ -77,7 +77,7 @@ func Changes(st *state.State, now time.Time, before, after *policy.Config) *Roun
 	former, runsOn, requires := state.FormerNames(before, after), st.WhereRuns(), static.InheritedMeta(after, "requires")
 	unchanged := map[string]bool{} // on some node, which has no reason to be asked
 	for a := range Possible(input(after)) {
-		r.places[state.BaseName(a.Resource)] = append(r.places[state.BaseName(a.Resource)], a.Node)
+		r.Places[state.BaseName(a.Resource)] = append(r.Places[state.BaseName(a.Resource)], a.Node)
 		if old, ok := known[place{a.Resource, a.Node}]; ok && old.agent == specOf(a) && maps.Equal(old.params, a.Params) {
 			unchanged[state.BaseName(a.Resource)] = true
 			continue
@@ -102,12 +102,12 @@ func Changes(st *state.State, now time.Time, before, after *policy.Config) *Roun
 		}
 		r.add(a, dependent)
 	}
-	for name, c := range r.cases {
+	for name, c := range r.Cases {
 		c.More, c.InForce = unchanged[name], inForce[name] || losesDevice && c.Agent.Class == "stonith" // it may be that device under a new name
-		c.Active, c.Settled = activeOn(onlyNodes(st, runsOn[name]), name), len(r.cases) == 1
+		c.Active, c.Settled = ActiveOn(onlyNodes(st, runsOn[name]), name), len(r.Cases) == 1
 		c.round = r
 		if old := former[name]; old != "" {
-			c.formerly = activeOn(onlyNodes(st, runsOn[old]), old)
+			c.formerly = ActiveOn(onlyNodes(st, runsOn[old]), old)
 		}
 	}
 	r.tryNewChecks(before, after)
@@ -132,8 +132,8 @@ func possibleOn(in policy.Input, node string) iter.Seq[policy.Action] {
 	}
 }
 
-// activeOn are the nodes on which a primitive runs, by the last that was seen of it.
-func activeOn(st *state.State, primitive string) map[string]bool {
+// ActiveOn are the nodes on which a primitive runs, by the last that was seen of it.
+func ActiveOn(st *state.State, primitive string) map[string]bool {
 	out := st.Instances(primitive)
 	for node := range out {
 		out[node] = true
@@ -154,7 +154,7 @@ func onlyNodes(st *state.State, names []string) *state.State {
 // or a resource that the change removes, may have it now.
 func takesOver(params map[string]string, addresses map[string]bool) bool {
 	for _, value := range params {
-		if ip, ok := addressIn(value); ok && addresses[ip] {
+		if ip, ok := AddressIn(value); ok && addresses[ip] {
 			return true
 		}
 	}
@@ -181,26 +181,26 @@ func (r *Round) add(a policy.Action, dependent *needs) {
 		Resource: a.Resource, Agent: specOf(a),
 		Params: a.Params, Meta: a.Meta, Timeout: time.Duration(a.TimeoutMS) * time.Millisecond,
 	}
-	if r.cases[name] == nil {
-		r.cases[name] = &Case{Resource: name, Agent: q.Agent, Params: q.Params, Alone: dependent.alone(name), needs: dependent, Answers: map[string]Answer{}}
-		r.order = append(r.order, name)
+	if r.Cases[name] == nil {
+		r.Cases[name] = &Case{Resource: name, Agent: q.Agent, Params: q.Params, Alone: dependent.alone(name), needs: dependent, Answers: map[string]Answer{}}
+		r.CaseOrder = append(r.CaseOrder, name)
 	}
-	r.cases[name].Answers[a.Node] = Answer{Status: agents.Cancelled} // until there is one
-	r.ask(a.Node, q, func(answer Answer) { r.cases[name].Answers[a.Node] = answer })
+	r.Cases[name].Answers[a.Node] = Answer{Status: agents.Cancelled} // until there is one
+	r.Ask(a.Node, q, func(answer Answer) { r.Cases[name].Answers[a.Node] = answer })
 }
 
-// ask adds a question to a node. take gets the answer, if the node gives one and knows the kind of question.
-func (r *Round) ask(node string, q Question, take func(Answer)) {
+// Ask adds a question to a node. take gets the answer, if the node gives one and knows the kind of question.
+func (r *Round) Ask(node string, q Question, take func(Answer)) {
 	q.take = take
 	r.Questions[node] = append(r.Questions[node], q)
 }
 
-// judge adds a function that turns answers into findings. It is called when the answers are in.
-func (r *Round) judge(findings func() finding.List) { r.judges = append(r.judges, findings) }
+// Judge adds a function that turns answers into findings. It is called when the answers are in.
+func (r *Round) Judge(findings func() finding.List) { r.judges = append(r.judges, findings) }
 
 // members are the nodes that can be asked, whether or not they may run a resource now.
 func (r *Round) members() []string {
-	return slices.DeleteFunc(mapkeys.Sorted(r.state.Nodes), func(node string) bool { return r.state.Nodes[node].Phase != state.PhaseMember })
+	return slices.DeleteFunc(mapkeys.Sorted(r.State.Nodes), func(node string) bool { return r.State.Nodes[node].Phase != state.PhaseMember })
 }
 
 // Take notes what a node answered, in the order of its questions.
@@ -217,10 +217,10 @@ func (r *Round) Take(node string, answers []Answer) {
 
 // Findings judges the answers. silent says, for nodes that gave none, why.
 func (r *Round) Findings(silent map[string]string) finding.List {
-	cases := make([]Case, 0, len(r.order))
+	cases := make([]Case, 0, len(r.CaseOrder))
 	late := map[string]int{}
-	for _, name := range r.order {
-		c := *r.cases[name]
+	for _, name := range r.CaseOrder {
+		c := *r.Cases[name]
 		c.More = c.More || r.More
 		cases = append(cases, c)
 		for node, a := range c.Answers {
@@ -233,10 +233,10 @@ func (r *Round) Findings(silent map[string]string) finding.List {
 	for _, judge := range r.judges {
 		out = append(out, judge()...)
 	}
-	out = r.beforeFiles(append(out, r.remarks.findings()...))
+	out = r.beforeFiles(append(out, r.Remarks.findings()...))
 	for _, node := range mapkeys.Sorted(silent) {
 		if about := r.resourcesAsked(node); len(about) > 0 {
-			out = append(out, NotAsked("could not check whether the node can run "+some(about)+": "+silent[node], node))
+			out = append(out, NotAsked("could not check whether the node can run "+SomeNames(about)+": "+silent[node], node))
 		}
 	}
 	for _, node := range mapkeys.Sorted(late) {
@@ -247,13 +247,13 @@ func (r *Round) Findings(silent map[string]string) finding.List {
 
 // NotAsked is the warning that some nodes have not answered.
 func NotAsked(why string, nodes ...string) finding.Finding {
-	return on(nodes, finding.Finding{Code: NodeNotAsked, Level: finding.Warn, Text: why})
+	return OnNodes(nodes, finding.Finding{Code: NodeNotAsked, Level: finding.Warn, Text: why})
 }
 
 // resourcesAsked names the resources that a node was to validate, or to try the checks of.
 func (r *Round) resourcesAsked(node string) (names []string) {
 	for _, q := range r.Questions[node] {
-		if q.Kind() == AskValidate || q.Kind() == AskTrial && r.cases[q.Resource] == nil {
+		if q.Kind() == AskValidate || q.Kind() == AskTrial && r.Cases[q.Resource] == nil {
 			names = append(names, q.Resource)
 		}
 	}
@@ -263,28 +263,28 @@ func (r *Round) resourcesAsked(node string) (names []string) {
 // onlyChanges reports whether the change leaves all resources alone but virtual servers and those that also accepts.
 // Any other may be what makes a new check or script pass.
 func (r *Round) onlyChanges(also func(*Case) bool) bool {
-	return !slices.ContainsFunc(r.order, func(name string) bool {
-		return r.cases[name].Agent.Type != state.VirtualServerType && (also == nil || !also(r.cases[name]))
+	return !slices.ContainsFunc(r.CaseOrder, func(name string) bool {
+		return r.Cases[name].Agent.Type != state.VirtualServerType && (also == nil || !also(r.Cases[name]))
 	})
 }
 
-// on puts the nodes that say so in front of a finding's text: "n1, n3: no secret …". A single one is its subject.
-func on(nodes []string, f finding.Finding) finding.Finding {
+// OnNodes puts the nodes that say so in front of a finding's text: "n1, n3: no secret …". A single one is its subject.
+func OnNodes(nodes []string, f finding.Finding) finding.Finding {
 	nodes = slices.Compact(slices.Sorted(slices.Values(nodes)))
-	if f.Text, f.Node = some(nodes)+": "+f.Text, ""; len(nodes) == 1 {
+	if f.Text, f.Node = SomeNames(nodes)+": "+f.Text, ""; len(nodes) == 1 {
 		f.Node = nodes[0]
 	}
 	return f
 }
 
-// some lists nodes, in a large cluster the first ones.
-func some(nodes []string) string { return plain.Few(nodes, 8) }
+// SomeNames lists nodes, in a large cluster the first ones.
+func SomeNames(nodes []string) string { return plain.Few(nodes, 8) }
 
 // remarks are warnings, each with the nodes that it holds for.
 type remarks map[finding.Finding][]string
 
-// note adds the reason of an answer, if it has one, to a warning that begins the sentence.
-func (rs remarks) note(node string, a Answer, f finding.Finding) {
+// Note adds the reason of an answer, if it has one, to a warning that begins the sentence.
+func (rs remarks) Note(node string, a Answer, f finding.Finding) {
 	if a.Reason != "" {
 		f.Code, f.Level, f.Text = a.Finding, finding.Warn, f.Text+a.Reason
 		rs[f] = append(rs[f], node)
@@ -295,7 +295,7 @@ func (rs remarks) findings() (out finding.List) {
 	for _, f := range slices.SortedFunc(maps.Keys(rs), func(a, b finding.Finding) int {
 		return cmp.Or(strings.Compare(a.Text, b.Text), strings.Compare(a.Resource, b.Resource))
 	}) {
-		out = append(out, on(rs[f], f))
+		out = append(out, OnNodes(rs[f], f))
 	}
 	return out
 }

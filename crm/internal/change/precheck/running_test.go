@@ -60,7 +60,7 @@ func TestWhereItRuns(t *testing.T) {
 		return &policy.Config{Resources: []policy.Resource{{ID: "db", Kind: policy.Primitive, Class: "holdfast", Type: "process", Params: []policy.NVSet{{Pairs: []policy.Pair{{Name: "command", Value: command}}}}}}}
 	}
 	r := Changes(st, time.Now(), config("a"), config("b"))
-	c := r.cases["db"]
+	c := r.Cases["db"]
 	if c == nil || !c.Settled || len(c.Active) != 3 || !c.Active["started"] || !c.Active["promoted"] || !c.Active["found"] {
 		t.Errorf("%+v", c)
 	}

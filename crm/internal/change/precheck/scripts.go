@@ -68,8 +68,8 @@ type scriptTrial struct {
 
 // tryTrackedScripts asks the nodes to run their changed scripts. known has the old parameters of a resource on a node.
 func (r *Round) tryTrackedScripts(before, after *policy.Config, known func(resource, node string) map[string]string) {
-	for _, name := range r.order {
-		c := r.cases[name]
+	for _, name := range r.CaseOrder {
+		c := r.Cases[name]
 		script, _ := track.Read(name, c.Agent, c.Params)
 		if script.Attribute != name {
 			continue
@@ -90,14 +90,14 @@ func (r *Round) tryTrackedScripts(before, after *policy.Config, known func(resou
 			now, _ := track.Read(name, c.Agent, questions[i].Params)
 			old, _ := track.Read(name, c.Agent, known(questions[i].Resource, node))
 			if trial := now.Trial(); trial != "" && trial != old.Trial() {
-				r.ask(node, Trial(name, trial, check.Target{}), func(a Answer) {
+				r.Ask(node, Trial(name, trial, check.Target{}), func(a Answer) {
 					if len(a.Checks) == 1 {
 						t.answers[node] = a.Checks[0]
 					}
 				})
 			}
 		}
-		r.judge(func() finding.List { return r.failedScript(t) })
+		r.Judge(func() finding.List { return r.failedScript(t) })
 	}
 }
 
@@ -114,7 +114,7 @@ func (r *Round) runningNeeder(before, after *policy.Config, tracker string, weig
 	for _, k := range after.Constraints {
 		if l := k.Location; l != nil && slices.ContainsFunc(l.Rules, needs) {
 			for _, part := range slices.Sorted(maps.Keys(state.Descendants(state.FindResource(before, l.Resource)))) {
-				for node := range r.state.Instances(part) {
+				for node := range r.State.Instances(part) {
 					return l.Resource, node
 				}
 			}
@@ -131,7 +131,7 @@ func (r *Round) failedScript(t *scriptTrial) finding.List {
 	}
 	failing := slices.DeleteFunc(slices.Collect(maps.Keys(t.answers)), func(node string) bool { return t.answers[node].OK })
 	f := finding.Finding{Code: ScriptFails, Level: finding.Warn, Resource: t.script.Attribute, Object: t.script.Parameter, Text: there.String() + "; " + t.needer}
-	nowhere := len(failing) == len(r.places[f.Resource])
+	nowhere := len(failing) == len(r.Places[f.Resource])
 	switch {
 	case t.weighted && nowhere:
 		f.Text += " would run on its preferred node, even if the service there is down"
@@ -149,5 +149,5 @@ func (r *Round) failedScript(t *scriptTrial) finding.List {
 	if nowhere && r.onlyChanges(isScript) {
 		f.Level = finding.NeedsForce
 	}
-	return finding.List{on(failing, f)}
+	return finding.List{OnNodes(failing, f)}
 }

@@ -29,7 +29,7 @@ func Trial(resource, checks string, targets ...check.Target) Question {
 	for _, t := range targets {
 		list = append(list, net.JoinHostPort(t.Host, strconv.Itoa(t.Port)))
 	}
-	return AskTrial.about(resource, "checks", checks, "targets", strings.Join(list, " "))
+	return AskTrial.About(resource, "checks", checks, "targets", strings.Join(list, " "))
 }
 
 // runChecks answers a Trial.
@@ -93,31 +93,31 @@ func (r *Round) tryNewChecks(before, after *policy.Config) {
 		}
 	})
 	state.EachResource(after, func(res *policy.Resource) {
-		on := ChecksOn(r.state, res)
+		on := ChecksOn(r.State, res)
 		for _, node := range slices.Sorted(maps.Keys(on)) {
 			for _, op := range on[node] {
 				if !known[[3]string{res.ID, op.Role(), op.Check()}] {
-					r.tryCheck(res.ID, Runner(r.state, op, node), op)
+					r.tryCheck(res.ID, Runner(r.State, op, node), op)
 				}
 			}
 		}
 	})
 }
 
-// try has a node run one check. If that does not pass, failed makes the finding.
-func (r *Round) try(node string, q Question, failed func(check.Answer) finding.Finding) {
+// Try has a node run one check. If that does not pass, failed makes the finding.
+func (r *Round) Try(node string, q Question, failed func(check.Answer) finding.Finding) {
 	var answers []check.Answer
-	r.ask(node, q, func(a Answer) { answers = a.Checks })
-	r.judge(func() finding.List {
+	r.Ask(node, q, func(a Answer) { answers = a.Checks })
+	r.Judge(func() finding.List {
 		if len(answers) != 1 || answers[0].OK {
 			return nil
 		}
-		return finding.List{on([]string{node}, failed(answers[0]))}
+		return finding.List{OnNodes([]string{node}, failed(answers[0]))}
 	})
 }
 
 func (r *Round) tryCheck(resource, node string, op policy.Op) {
-	r.try(node, Trial(resource, op.Check(), check.Target{}), func(a check.Answer) finding.Finding {
+	r.Try(node, Trial(resource, op.Check(), check.Target{}), func(a check.Answer) finding.Finding {
 		f := finding.Finding{Code: CheckFails, Level: finding.Warn, Resource: resource, At: op.Pos, Text: a.String() + "; " + resource + " would count as failed"}
 		if a.Unable {
 			f.Text = a.String() + "; " + resource + " would go unchecked"

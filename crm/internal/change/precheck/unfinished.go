@@ -16,7 +16,7 @@ type Primary interface {
 
 // Unfinished asks a node what its primary of a resource with a built-in agent would have to finish. See [Answer.Unfinished].
 func Unfinished(resource, agent string, limit time.Duration) Question {
-	q := AskUnfinished.about(resource, "agent", agent)
+	q := AskUnfinished.About(resource, "agent", agent)
 	q.Timeout = limit
 	return q
 }

@@ -84,11 +84,11 @@ func (t unitTies) judge(name string, a Answer) (out finding.List) {
 
 // unitTies has those findings for the units of a change.
 func (r *Round) unitTies() finding.List {
-	if r.after == nil {
+	if r.After == nil {
 		return nil
 	}
-	ties, found := unitTiesOf(r.after), remarks{}
-	for name, c := range r.cases {
+	ties, found := unitTiesOf(r.After), remarks{}
+	for name, c := range r.Cases {
 		for node, a := range c.Answers {
 			for _, f := range ties.judge(name, a) {
 				found[f] = append(found[f], node)
@@ -106,20 +106,20 @@ func (r *Round) askForActiveUnits(after *policy.Config) {
 	const warning = " is active on all of these nodes, and would be stopped everywhere first; to keep %s running, stop the unit on the nodes that should not run it"
 	active, requires := remarks{}, static.InheritedMeta(after, "requires")
 	deviceless := decide.FencingEnabled(after) && !static.HasFenceDevice(after)
-	r.judge(func() finding.List { // a unit on one node is adopted, unless it waits for a resource that cannot start
+	r.Judge(func() finding.List { // a unit on one node is adopted, unless it waits for a resource that cannot start
 		return slices.DeleteFunc(active.findings(), func(f finding.Finding) bool {
-			return f.Node != "" && (f.Level == finding.Warn || r.cases[f.Resource].Alone)
+			return f.Node != "" && (f.Level == finding.Warn || r.Cases[f.Resource].Alone)
 		})
 	})
 	for i := range after.Resources {
 		if top := &after.Resources[i]; top.Kind == policy.Primitive || top.Kind == policy.Group {
 			for _, name := range slices.Sorted(maps.Keys(state.Descendants(top))) {
-				c := r.cases[name]
-				if c == nil || c.Agent.Class != "systemd" || state.FindResource(r.state.Config.Policy, name) != nil {
+				c := r.Cases[name]
+				if c == nil || c.Agent.Class != "systemd" || state.FindResource(r.State.Config.Policy, name) != nil {
 					continue
 				}
 				for node := range c.Answers {
-					r.ask(node, AskActiveUnit.about(name, "unit", c.Agent.Type), func(a Answer) {
+					r.Ask(node, AskActiveUnit.About(name, "unit", c.Agent.Type), func(a Answer) {
 						if a.Reason != "" && deviceless && !slices.Contains([]string{"nothing", "quorum"}, requires[name]) {
 							f := finding.New(lint.NoFencing, finding.NeedsForce, "%s would stop, and cannot start without fencing: %s", a.Reason, static.FencingChoices).About(name, "")
 							active[f] = append(active[f], node)
@@ -128,7 +128,7 @@ func (r *Round) askForActiveUnits(after *policy.Config) {
 						if a.Reason != "" {
 							a.Reason += fmt.Sprintf(warning, name)
 						}
-						active.note(node, a, finding.Finding{Resource: name})
+						active.Note(node, a, finding.Finding{Resource: name})
 					})
 				}
 			}
@@ -158,13 +158,13 @@ func activeIn(dir string, q Question) Answer {
 // askForStopTimes asks about the units that are new, or whose stop timeout changes.
 func (r *Round) askForStopTimes(before, after *policy.Config) {
 	slow, enough := remarks{}, map[string]bool{} // enough: the resource's timeout suits some node
-	r.judge(func() finding.List {
+	r.Judge(func() finding.List {
 		return slices.DeleteFunc(slow.findings(), func(f finding.Finding) bool { return !enough[f.Resource] })
 	})
 	ruledOut := sync.OnceValue(func() func(resource, node string) bool {
-		next := *r.state
+		next := *r.State
 		next.Config.Policy, next.Removed = after, nil
-		return policy.RuledOut(next.Allowed(r.now))
+		return policy.RuledOut(next.Allowed(r.Now))
 	})
 	known := map[string]time.Duration{}
 	state.EachResource(before, func(res *policy.Resource) {
@@ -177,17 +177,17 @@ func (r *Round) askForStopTimes(before, after *policy.Config) {
 			return
 		}
 		timeout := config.Timeout(after, *res, policy.TaskStop)
-		if timeout == known[res.ID] && r.cases[res.ID] == nil {
+		if timeout == known[res.ID] && r.Cases[res.ID] == nil {
 			return
 		}
-		q := AskStopTime.about(res.ID, "unit", res.Type)
+		q := AskStopTime.About(res.ID, "unit", res.Type)
 		q.Timeout = timeout
 		for _, node := range r.members() {
-			r.ask(node, q, func(a Answer) {
+			r.Ask(node, q, func(a Answer) {
 				if a.Reason == "" {
 					enough[res.ID] = true
 				} else if !ruledOut()(res.ID, node) && !ruledOut()(res.ID+":0", node) { // in a clone, only instances have names
-					slow.note(node, a, finding.Finding{Resource: res.ID})
+					slow.Note(node, a, finding.Finding{Resource: res.ID})
 				}
 			})
 		}

@@ -15,6 +15,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/finding"
 	"github.com/holdfast-ha/holdfast/crm/internal/lookup"
 	"github.com/holdfast-ha/holdfast/crm/internal/service/lb"
+	"github.com/holdfast-ha/holdfast/crm/internal/service/lb/lbcheck"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 )
@@ -196,7 +197,7 @@ func (o *Obstacles) ask(c *guard.Case, starts []lookup.Arrival) (bans []state.Co
 
 func (o *Obstacles) askNode(c *guard.Case, node string, round *precheck.Round) {
 	limit := inquiry.ShortLimit
-	round.AskFirewalls(c.Now, c.Cluster.Addresses())
+	lbcheck.AskFirewalls(round, c.Now, c.Cluster.Addresses())
 	if c.Verb.In(guard.Move | guard.Restart) {
 		limit = inquiry.LongLimit
 	}

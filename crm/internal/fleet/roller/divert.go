@@ -10,8 +10,8 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/change/inquiry"
 	"github.com/holdfast-ha/holdfast/crm/internal/decide"
 	"github.com/holdfast-ha/holdfast/crm/internal/fleet/roll"
-	"github.com/holdfast-ha/holdfast/crm/internal/observe/health"
 	"github.com/holdfast-ha/holdfast/crm/internal/service/db"
+	"github.com/holdfast-ha/holdfast/crm/internal/service/lb/lbhealth"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/internal/lists"
 	"github.com/holdfast-ha/holdfast/internal/mapkeys"
@@ -125,7 +125,7 @@ func (l *look) whyServerFails(t *roll.Turn) (why string) {
 
 // whyNotInRotation waits for both the director and the log, because the next drain is checked against the log.
 func (l *look) whyNotInRotation(t *roll.Turn) string {
-	for _, vs := range health.VirtualServers(l.balancers()) {
+	for _, vs := range lbhealth.VirtualServers(l.balancers()) {
 		if !slices.Contains(t.Work.Drains, vs.Resource) || l.st.Settings.Servers[vs.Resource][t.Node].Drain.Holds(l.Now) {
 			continue
 		}

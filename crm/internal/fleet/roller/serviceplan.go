@@ -16,8 +16,8 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/fleet/roll"
 	"github.com/holdfast-ha/holdfast/crm/internal/jobs/jobstate"
 	"github.com/holdfast-ha/holdfast/crm/internal/lookup"
-	"github.com/holdfast-ha/holdfast/crm/internal/observe/health"
 	"github.com/holdfast-ha/holdfast/crm/internal/service/lb"
+	"github.com/holdfast-ha/holdfast/crm/internal/service/lb/lbhealth"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/internal/lists"
 	"github.com/holdfast-ha/holdfast/internal/mapkeys"
@@ -314,7 +314,7 @@ func (j *judge) planDiversions(t *ServiceTurn) {
 			t.Handover = append(t.Handover, clone)
 		}
 	}
-	for _, vs := range health.VirtualServers(j.balancers()) {
+	for _, vs := range lbhealth.VirtualServers(j.balancers()) {
 		if clones[cmp.Or(lookup.CloneOf(config, vs.Clone), vs.Clone)] && vs.Director != "" && !j.st.Settings.Servers[vs.Resource][t.Node].Drain.Holds(j.Now) {
 			t.Drains = append(t.Drains, vs.Resource)
 		}
@@ -335,4 +335,4 @@ func (j *judge) planDiversions(t *ServiceTurn) {
 	t.Stops = j.st.PrimitivesOf(t.Stops...)
 }
 
-func (j *judge) balancers() lb.View { return health.BalancerView(j.st, j.Cluster, j.Now) }
+func (j *judge) balancers() lb.View { return lbhealth.View(j.st, j.Cluster, j.Now) }

@@ -13,6 +13,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/lookup"
 	"github.com/holdfast-ha/holdfast/crm/internal/observe/health"
 	"github.com/holdfast-ha/holdfast/crm/internal/service/lb"
+	"github.com/holdfast-ha/holdfast/crm/internal/service/lb/lbhealth"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 	"github.com/holdfast-ha/holdfast/policy"
@@ -218,7 +219,7 @@ func by(m apitypes.ManualRule) string {
 // heedObjections tells of a director that stops the clients of these resources now, and advises no move to a node
 // that would: that move is refused.
 func heedObjections(x *Explanation, st *state.State, parts map[string]bool) {
-	for _, o := range health.ObjectionsIn(st) {
+	for _, o := range lbhealth.ObjectionsIn(st) {
 		i := slices.IndexFunc(o.Stops, func(resource string) bool { return parts[resource] })
 		switch {
 		case i < 0:

@@ -10,6 +10,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/fault"
 	"github.com/holdfast-ha/holdfast/crm/internal/finding"
 	"github.com/holdfast-ha/holdfast/crm/internal/observe/health/report"
+	"github.com/holdfast-ha/holdfast/crm/internal/service/lb/lbhealth"
 	"github.com/holdfast-ha/holdfast/crm/state"
 )
 
@@ -26,8 +27,8 @@ var checks = []func(*report.Builder){
 	differingData,
 	failingPromotions,
 	crashLoops,
-	unservedAddresses,
-	objections,
+	lbhealth.UnservedAddresses,
+	lbhealth.Objections,
 	strays,
 	tickets,
 	blockedActions,
@@ -67,8 +68,8 @@ var checks = []func(*report.Builder){
 	jobs,
 	deliveries,
 	stoppedRoll,
-	addressesWithoutVIP,
-	failedServers,
+	lbhealth.AddressesWithoutVIP,
+	lbhealth.FailedServers,
 	degraded,
 	unpromoted,
 	waitingPromotions,
@@ -77,7 +78,7 @@ var checks = []func(*report.Builder){
 	unmanagedAndUnserved,
 	nodeTests,
 	unreachedAddresses,
-	untiedVirtualServers,
+	lbhealth.UntiedVirtualServers,
 	outages, // after all critical checks: it leaves out their resources
 	pendingRecoveries,
 	longInterruptions,
@@ -88,7 +89,7 @@ var checks = []func(*report.Builder){
 // Ailments are the findings that 'crm doctor' takes from the log alone.
 func Ailments(st *state.State, now time.Time) finding.List {
 	b := &report.Builder{State: st, Failed: st, Now: now}
-	return b.Run(unappliedEntries, brokenPaths, orderLoops, nodeTests, untiedVirtualServers, degraded)
+	return b.Run(unappliedEntries, brokenPaths, orderLoops, nodeTests, lbhealth.UntiedVirtualServers, degraded)
 }
 
 // kinds has the kind of each code in the JSON. All others are of the kind "other".
@@ -106,7 +107,7 @@ var kinds = map[finding.Code]apitypes.FindingKind{
 var shownElsewhere = []finding.Code{
 	NoQuorum, CannotGoOnAlone, NodeUnclean, NodeOffline, NodeNotJoined, NodeStandby, StandbyAfterFailure,
 	NodeMaintenance, ClusterMaintenance, ResourceMaintenance, BeingFenced, FencingFailed, DeviceWrong,
-	Blocked, OperationFailed, Down, InstanceFailed, AddressUnserved, NoGoodServer, StoppedByHand, Interrupted,
+	Blocked, OperationFailed, Down, InstanceFailed, lbhealth.AddressUnserved, lbhealth.NoGoodServer, StoppedByHand, Interrupted,
 }
 
 // publish fills the fields of a status that tell of findings. A note is among the warnings, and does not change the health.

@@ -11,6 +11,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/lookup"
 	"github.com/holdfast-ha/holdfast/crm/internal/observe/health/report"
 	"github.com/holdfast-ha/holdfast/crm/internal/service/lb"
+	"github.com/holdfast-ha/holdfast/crm/internal/service/lb/lbhealth"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 	"github.com/holdfast-ha/holdfast/policy"
@@ -21,7 +22,7 @@ func ManualRules(s *state.State, now time.Time) []apitypes.ManualRule {
 	b := &report.Builder{State: s, Now: now, Out: &apitypes.Status{}}
 	listSettings(b)
 	for _, resource := range mapkeys.Sorted(s.Settings.Servers) {
-		b.Out.Manual = append(b.Out.Manual, serverSettings(lb.View{State: s, Now: now}, resource)...)
+		b.Out.Manual = append(b.Out.Manual, lbhealth.ServerSettings(lb.View{State: s, Now: now}, resource)...)
 	}
 	return b.Out.Manual
 }

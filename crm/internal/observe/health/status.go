@@ -13,6 +13,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/lookup"
 	"github.com/holdfast-ha/holdfast/crm/internal/node/backend"
 	"github.com/holdfast-ha/holdfast/crm/internal/observe/health/report"
+	"github.com/holdfast-ha/holdfast/crm/internal/service/lb/lbhealth"
 	"github.com/holdfast-ha/holdfast/crm/render"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/internal/mapkeys"
@@ -82,7 +83,7 @@ func describe(b *report.Builder) {
 	listResources(b)
 	listFencing(b)
 	listSettings(b)
-	listVirtualServers(b)
+	lbhealth.Describe(b)
 }
 
 // listResources builds the tree of what is configured, and adds what still runs although it is configured no more.

@@ -11,6 +11,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/finding"
 	"github.com/holdfast-ha/holdfast/crm/internal/observe/health"
 	"github.com/holdfast-ha/holdfast/crm/internal/observe/history"
+	"github.com/holdfast-ha/holdfast/crm/internal/service/lb/lbhealth"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/fencing"
 	"github.com/holdfast-ha/holdfast/policy"
@@ -232,7 +233,7 @@ func TestAVirtualServerWithoutAGoodServerIsCritical(t *testing.T) {
 	if s := newFrame(st, nil, nil, extras{}, nil).Summary; s.Word != "OK" {
 		t.Errorf("without a finding: %+v", s)
 	}
-	st.Findings = []api.Finding{{Code: health.NoGoodServer, Critical: true, Resource: "lb", Text: "lb has no healthy server: new connections are refused"}}
+	st.Findings = []api.Finding{{Code: lbhealth.NoGoodServer, Critical: true, Resource: "lb", Text: "lb has no healthy server: new connections are refused"}}
 	if s := newFrame(st, nil, nil, extras{}, nil).Summary; s.Word != "Critical" || s.Headline != st.Findings[0].Text || resourceRows(st, nil)[0].badge != noServer {
 		t.Errorf("%+v", s)
 	}

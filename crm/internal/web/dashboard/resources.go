@@ -10,6 +10,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/decide"
 	"github.com/holdfast-ha/holdfast/crm/internal/finding"
 	"github.com/holdfast-ha/holdfast/crm/internal/observe/health"
+	"github.com/holdfast-ha/holdfast/crm/internal/service/lb/lbhealth"
 	"github.com/holdfast-ha/holdfast/crm/render"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/policy"
@@ -84,7 +85,7 @@ func resourceRows(st *api.Status, nodes []nodeCard) []resourceRow {
 		switch name := state.BaseName(f.Resource); {
 		case f.Code == health.Blocked:
 			m.blocked[name] = f
-		case f.Code == health.NoGoodServer:
+		case f.Code == lbhealth.NoGoodServer:
 			m.noServer[name] = true
 		case slices.Contains(conditions, f.Code) && (f.Critical || m.found[name].Code != health.CheckNotPassed):
 			m.found[name] = f

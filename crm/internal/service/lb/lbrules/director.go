@@ -6,10 +6,10 @@ import (
 
 	"github.com/holdfast-ha/holdfast/crm/internal/change/guard"
 	"github.com/holdfast-ha/holdfast/crm/internal/change/inquiry"
-	"github.com/holdfast-ha/holdfast/crm/internal/change/precheck"
 	"github.com/holdfast-ha/holdfast/crm/internal/finding"
 	"github.com/holdfast-ha/holdfast/crm/internal/lookup"
 	"github.com/holdfast-ha/holdfast/crm/internal/service/lb"
+	"github.com/holdfast-ha/holdfast/crm/internal/service/lb/lbcheck"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/policy"
 )
@@ -54,7 +54,7 @@ func whyUnfit(c *guard.Case, st *state.State, at lookup.Arrival) string {
 	if why := dropsClients(st, at.Resource, at.Node); why != "" {
 		return ": " + why
 	}
-	arrival := precheck.Arriving(st, c.Now, c.Cluster.Addresses(), at.Resource, at.Node)
+	arrival := lbcheck.Arriving(st, c.Now, c.Cluster.Addresses(), at.Resource, at.Node)
 	c.Answers.Put(arrival.Round, inquiry.LongLimit)
 	if arrival.Drops != "" {
 		return ": " + arrival.Drops

@@ -9,8 +9,8 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/change/guard"
 	"github.com/holdfast-ha/holdfast/crm/internal/change/preview"
 	"github.com/holdfast-ha/holdfast/crm/internal/finding"
-	"github.com/holdfast-ha/holdfast/crm/internal/observe/health"
 	"github.com/holdfast-ha/holdfast/crm/internal/service/lb"
+	"github.com/holdfast-ha/holdfast/crm/internal/service/lb/lbhealth"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/policy"
 )
@@ -23,7 +23,7 @@ func compare(c *guard.Case) (e effects) {
 		return e
 	}
 	of := func(p *preview.Preview) []lb.Effects {
-		return lb.Compare(health.Outlook(p.From, p.Before.Plan.Placement, p.Cluster, p.Now), health.Outlook(p.To, p.After.Plan.Placement, p.Cluster, p.Now), p.Actions)
+		return lb.Compare(lbhealth.Outlook(p.From, p.Before.Plan.Placement, p.Cluster, p.Now), lbhealth.Outlook(p.To, p.After.Plan.Placement, p.Cluster, p.Now), p.Actions)
 	}
 	if e.now = of(c.Preview); c.Reported != nil {
 		e.then = of(c.Reported)
@@ -77,7 +77,7 @@ var ConnectionsReset = guard.Rule{
 	Judge: func(c *guard.Case) {
 		e := guard.Shared(c, compare)
 		report(c, slices.Concat(e.now, e.then), func(e lb.Effects) []string { return e.Resets })
-		v := health.BalancerView(c.From, c.Cluster, c.Now)
+		v := lbhealth.View(c.From, c.Cluster, c.Now)
 		unfinishedDrains(c, v)
 		for _, one := range slices.Concat(e.now, e.then) {
 			name := one.Resource

@@ -9,8 +9,8 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/change/inquiry"
 	"github.com/holdfast-ha/holdfast/crm/internal/finding"
 	"github.com/holdfast-ha/holdfast/crm/internal/lookup"
-	"github.com/holdfast-ha/holdfast/crm/internal/observe/health"
 	"github.com/holdfast-ha/holdfast/crm/internal/service/lb"
+	"github.com/holdfast-ha/holdfast/crm/internal/service/lb/lbhealth"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/internal/plain"
 )
@@ -23,7 +23,7 @@ type setting struct {
 }
 
 func settingOf(c *guard.Case) setting {
-	s := setting{SetServer: c.Command.SetServer, before: health.BalancerView(c.From, c.Cluster, c.Now), after: health.BalancerView(c.To, c.Cluster, c.Now)}
+	s := setting{SetServer: c.Command.SetServer, before: lbhealth.View(c.From, c.Cluster, c.Now), after: lbhealth.View(c.To, c.Cluster, c.Now)}
 	s.inUse, _ = s.before.InUse(s.before.Find(s.Resource))
 	s.configured, _ = lb.Service(s.before.Find(s.Resource))
 	return s
@@ -81,7 +81,7 @@ var RemainingServersFail = guard.Rule{
 	Meaning: "The change stops some instances of the clone that provides a virtual server's backends, and all remaining instances currently fail a check.",
 	Remedy:  "Fix those servers first; 'crm check' runs the checks once.",
 	Judge: func(c *guard.Case) {
-		v := health.BalancerView(c.From, c.Cluster, c.Now)
+		v := lbhealth.View(c.From, c.Cluster, c.Now)
 		for _, r := range v.VirtualServers() {
 			service, ok := v.InUse(r)
 			if !ok || service.Clone == "" {

@@ -1,4 +1,4 @@
-package precheck
+package lbcheck
 
 import (
 	"fmt"
@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/agents/balance"
+	"github.com/holdfast-ha/holdfast/crm/internal/change/precheck"
 	"github.com/holdfast-ha/holdfast/crm/internal/finding"
 	"github.com/holdfast-ha/holdfast/crm/internal/service/lb"
 	"github.com/holdfast-ha/holdfast/crm/state"
@@ -19,7 +20,7 @@ import (
 
 // Arrival asks a node whether it could become the director of a virtual server.
 type Arrival struct {
-	Round *Round
+	Round *precheck.Round
 	Drops string // the first answer that the node's firewall stops clients, or ""
 
 	trial *serverTrial // nil if the servers are not tried
@@ -28,12 +29,12 @@ type Arrival struct {
 // Arriving has a node try a virtual server's checks on the servers that are good now, and examine its firewall, because the
 // log may not know of a recent reload yet.
 func Arriving(st *state.State, now time.Time, addresses map[string][]string, resource, node string) *Arrival {
-	a := &Arrival{Round: newRound(st, now), trial: arrivalTrial(lb.View{State: st, Addresses: addresses, Now: now}, resource, node)}
+	a := &Arrival{Round: precheck.NewRound(st, now), trial: arrivalTrial(lb.View{State: st, Addresses: addresses, Now: now}, resource, node)}
 	if a.trial != nil {
-		a.Round.tryDirector(a.trial)
+		tryDirector(a.Round, a.trial)
 	}
 	sites := slices.DeleteFunc(Sites(st, now, addresses)[node], func(s balance.Site) bool { return s.Resource != resource })
-	a.Round.askFirewall(node, sites, func(answer Answer) {
+	askFirewall(a.Round, node, sites, func(answer precheck.Answer) {
 		if i := slices.IndexFunc(answer.Objections, func(o balance.Objection) bool { return len(o.Stops) > 0 }); i >= 0 {
 			a.Drops = answer.Objections[i].Text
 		}
@@ -58,9 +59,9 @@ func arrivalTrial(v lb.View, resource, node string) *serverTrial {
 
 // needsAddresses reports whether a node may reach servers only once it has the addresses of a configuration.
 func needsAddresses(c *policy.Config, servers []balance.Server) bool {
-	own, routed := addressesIn(c), false
+	own, routed := precheck.AddressesIn(c), false
 	state.EachResource(c, func(res *policy.Resource) {
-		routed = routed || len(paramValues(res, "routes")) > 0
+		routed = routed || len(precheck.ParamValues(res, "routes")) > 0
 	})
 	return routed || slices.ContainsFunc(servers, func(m balance.Server) bool { return own[m.Address.String()] })
 }
@@ -85,7 +86,7 @@ func (t *serverTrial) awaitsAddress(c *policy.Config) (found bool) {
 		return false
 	}
 	state.EachResource(c, func(res *policy.Resource) {
-		for _, ip := range paramValues(res, "ip") {
+		for _, ip := range precheck.ParamValues(res, "ip") {
 			network, err := netip.ParsePrefix(ip)
 			found = found || err == nil && slices.ContainsFunc(t.members, func(m balance.Server) bool { return network.Contains(m.Address) })
 		}
@@ -94,16 +95,16 @@ func (t *serverTrial) awaitsAddress(c *policy.Config) (found bool) {
 }
 
 // tryBackups has the other nodes that may run a virtual server make the director's trial too.
-func (r *Round) tryBackups(t *serverTrial) {
+func tryBackups(r *precheck.Round, t *serverTrial) {
 	if needsAddresses(t.config, t.members) {
 		return
 	}
 	t.backups = map[string][]check.Answer{}
-	for _, node := range r.places[t.resource] {
+	for _, node := range r.Places[t.resource] {
 		if node != t.node {
 			q := t.question()
-			q.aside = true
-			r.ask(node, q, func(a Answer) { t.backups[node] = a.Checks })
+			q.Aside = true
+			r.Ask(node, q, func(a precheck.Answer) { t.backups[node] = a.Checks })
 		}
 	}
 }
@@ -124,8 +125,8 @@ func (t *serverTrial) failedFromBackups(verdicts map[string]balance.Verdict) (ou
 			}
 		}
 		if len(failed.names) > 0 {
-			text := fmt.Sprintf("%s; if %s moved to this node, it would lose %d of %d servers that are healthy when checked from %s: %s", failed.first, t.resource, len(failed.names), len(t.members), t.node, some(failed.names))
-			out = append(out, on([]string{node}, finding.Finding{Code: ServersFail, Level: finding.Warn, Resource: t.resource, At: t.at, Text: text}))
+			text := fmt.Sprintf("%s; if %s moved to this node, it would lose %d of %d servers that are healthy when checked from %s: %s", failed.first, t.resource, len(failed.names), len(t.members), t.node, precheck.SomeNames(failed.names))
+			out = append(out, precheck.OnNodes([]string{node}, finding.Finding{Code: precheck.ServersFail, Level: finding.Warn, Resource: t.resource, At: t.at, Text: text}))
 		}
 	}
 	return out

@@ -1,4 +1,4 @@
-package precheck
+package lbcheck
 
 import (
 	"maps"
@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/agents"
+	"github.com/holdfast-ha/holdfast/crm/internal/change/precheck"
 	"github.com/holdfast-ha/holdfast/crm/internal/finding"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/internal/check"
@@ -64,9 +65,9 @@ func TestChangedVirtualServersAreTried(t *testing.T) {
 			delete(st.Nodes["n1"].History, "lb")
 		}
 		st.Verdicts = map[string]map[string]state.Verdict{"lb": {"a": {Good: !c.ill}, "b": {Good: !c.ill}}}
-		r := Changes(st, time.Now(), config(nil), config(c.changes))
+		r := precheck.Changes(st, time.Now(), config(nil), config(c.changes))
 		AskForChange(r, config(nil), map[string][]string{"n1": {"10.0.1.9:7000"}})
-		got, answers := "", make([]Answer, len(r.Questions["n1"]))
+		got, answers := "", make([]precheck.Answer, len(r.Questions["n1"]))
 		for i, q := range r.Questions["n1"] {
 			for target := range strings.FieldsSeq(q.Params["targets"]) {
 				got = "tried"
@@ -116,10 +117,10 @@ func TestANewDirectorTriesTheGoodServers(t *testing.T) {
 		}}
 		st.Verdicts = map[string]map[string]state.Verdict{"lb": {"a": {Good: true}, "b": {Good: true}, "down": {}}}
 		r := Arriving(st, time.Now(), map[string][]string{"n1": {"10.0.1.9:7000"}}, "lb", "n2")
-		if asked := lists.Filter(r.Round.Questions["n2"], func(q Question) bool { return q.Kind() == AskTrial }); (asked != nil) != (c.answers != nil) || asked != nil && asked[0].Params["targets"] != "10.0.1.1:80 "+c.second+":80" {
+		if asked := lists.Filter(r.Round.Questions["n2"], func(q precheck.Question) bool { return q.Kind() == precheck.AskTrial }); (asked != nil) != (c.answers != nil) || asked != nil && asked[0].Params["targets"] != "10.0.1.1:80 "+c.second+":80" {
 			t.Fatalf("%s: %+v", name, asked)
 		} else if asked != nil {
-			r.Round.Take("n2", []Answer{{Checks: c.answers}})
+			r.Round.Take("n2", []precheck.Answer{{Checks: c.answers}})
 		}
 		if got := r.TooFewPass(); (got != "") != c.refused {
 			t.Errorf("%s: %q", name, got)

@@ -1,4 +1,4 @@
-package daemon
+package lbservice
 
 import (
 	"cmp"
@@ -11,9 +11,9 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/agents/balance"
-	"github.com/holdfast-ha/holdfast/crm/internal/change/precheck"
 	"github.com/holdfast-ha/holdfast/crm/internal/node/local"
 	"github.com/holdfast-ha/holdfast/crm/internal/service/lb"
+	"github.com/holdfast-ha/holdfast/crm/internal/service/lb/lbcheck"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/membership/core"
 	"github.com/holdfast-ha/holdfast/membership/wire"
@@ -45,9 +45,9 @@ type firewallWatch struct {
 }
 
 func (w *firewallWatch) follow(st *state.State, node string, addresses map[string][]string) {
-	sites := precheck.Sites(st, time.Now(), addresses)
+	sites := lbcheck.Sites(st, time.Now(), addresses)
 	w.sites, w.peers, w.due, w.rests = sites[node], nil, time.Time{}, time.Time{}
-	w.addresses = slices.DeleteFunc(precheck.CheckedAddresses(st, node, time.Now()), func(a balance.Site) bool {
+	w.addresses = slices.DeleteFunc(lbcheck.CheckedAddresses(st, node, time.Now()), func(a balance.Site) bool {
 		return slices.ContainsFunc(w.sites, func(s balance.Site) bool { return s.Params["address"] == a.Params["address"] })
 	})
 	if sites == nil { // the cluster balances nothing; a node without quorum has no sites either, and may be shut out
@@ -55,13 +55,13 @@ func (w *firewallWatch) follow(st *state.State, node string, addresses map[strin
 	}
 	for _, name := range slices.Sorted(maps.Keys(addresses)) {
 		if name != node && st.Nodes[name] != nil {
-			w.peers = append(w.peers, linksBetween(addresses[node], addresses[name])...)
+			w.peers = append(w.peers, LinksBetween(addresses[node], addresses[name])...)
 		}
 	}
 }
 
-// linksBetween pairs the addresses of this node and of another.
-func linksBetween(here, there []string) (links []balance.Peer) {
+// LinksBetween pairs the addresses of this node and of another.
+func LinksBetween(here, there []string) (links []balance.Peer) {
 	for i := range min(len(here), len(there)) {
 		own, _ := netip.ParseAddrPort(here[i])
 		if remote, _ := netip.ParseAddrPort(there[i]); own.IsValid() && remote.IsValid() && own.Addr().Is4() == remote.Addr().Is4() {
@@ -71,8 +71,8 @@ func linksBetween(here, there []string) (links []balance.Peer) {
 	return links
 }
 
-// firewallService checks whether this node's firewall blocks clients or other members.
-type firewallService struct {
+// Firewall checks whether this node's firewall blocks clients or other members.
+type Firewall struct {
 	local.Node
 	net           *wire.Net
 	balance       *balance.Agent
@@ -82,16 +82,16 @@ type firewallService struct {
 	watch firewallWatch
 }
 
-// newFirewall returns the firewall service of a node.
-func newFirewall(n local.Node, net *wire.Net, agent *balance.Agent, spawn func(func()), publishFaults func(context.Context)) *firewallService {
-	return &firewallService{
+// NewFirewall returns the firewall service of a node.
+func NewFirewall(n local.Node, net *wire.Net, agent *balance.Agent, spawn func(func()), publishFaults func(context.Context)) *Firewall {
+	return &Firewall{
 		Node: n, net: net, balance: agent, spawn: spawn, publishFaults: publishFaults,
 		watch: firewallWatch{wanted: make(chan struct{}, 1)},
 	}
 }
 
-// check judges the ruleset if it may have changed.
-func (s *firewallService) check() {
+// Check judges the ruleset if it may have changed.
+func (s *Firewall) Check() {
 	w := &s.watch
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -110,9 +110,9 @@ func (s *firewallService) check() {
 	s.balance.Heed(w.list(false))
 }
 
-// run tells the cluster of a reload at once: the operator's next command may bring a virtual server here.
+// Run tells the cluster of a reload at once: the operator's next command may bring a virtual server here.
 // Without the kernel's events, scanService.run does so within seconds.
-func (s *firewallService) run(ctx context.Context) {
+func (s *Firewall) Run(ctx context.Context) {
 	select {
 	case <-s.watch.wanted: // the subscription would load nf_tables on any node
 	case <-ctx.Done():
@@ -135,7 +135,7 @@ func (s *firewallService) run(ctx context.Context) {
 		case <-ctx.Done():
 			return
 		}
-		s.check()
+		s.Check()
 		s.publishFaults(ctx)
 	}
 }
@@ -215,9 +215,9 @@ func (w *firewallWatch) list(ofCluster bool) []balance.Objection {
 	return nil
 }
 
-// shutOut warns of this node's firewall and of those of the peers that have to call back. These warnings do not
+// ShutOut warns of this node's firewall and of those of the peers that have to call back. These warnings do not
 // depend on the log, which may be stuck for this reason.
-func (s *firewallService) shutOut(v core.View) (warnings []string) {
+func (s *Firewall) ShutOut(v core.View) (warnings []string) {
 	for _, o := range s.watch.list(true) {
 		warnings = append(warnings, o.Text)
 	}

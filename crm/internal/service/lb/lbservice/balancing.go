@@ -1,4 +1,4 @@
-package daemon
+package lbservice
 
 import (
 	"context"
@@ -15,34 +15,34 @@ import (
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
-// balancingService connects the virtual server agent to the cluster and reports its faults.
-type balancingService struct {
+// Service connects the virtual server agent to the cluster and reports its faults.
+type Service struct {
 	local.Node
-	balance       *balance.Agent
-	firewall      *firewallService
-	proposeOnce   local.ProposeFunc
-	peer          local.PeerFunc
-	publishFaults func(context.Context)
+	Balance       *balance.Agent
+	Firewall      *Firewall
+	ProposeOnce   local.ProposeFunc
+	Peer          local.PeerFunc
+	PublishFaults func(context.Context)
 }
 
-// join hands the cluster to the agent of virtual servers once this daemon is a member.
+// Join hands the cluster to the agent of virtual servers once this daemon is a member.
 // Before that the log is being replayed, and old verdicts must not change where packets go.
-func (s *balancingService) join(ctx context.Context) {
+func (s *Service) Join(ctx context.Context) {
 	if s.Machine.Await(ctx, s.JoinedIn) == nil {
-		s.balance.Join(balancedCluster{s})
+		s.Balance.Join(balancedCluster{s})
 	}
 }
 
 // Directed asks the director of a virtual server, which may be this node, for its servers.
-func (s *balancingService) Directed(ctx context.Context, node, resource string, index uint64) (*balance.Status, error) {
+func (s *Service) Directed(ctx context.Context, node, resource string, index uint64) (*balance.Status, error) {
 	if node == s.Name {
 		if err := s.Machine.Await(ctx, func(st *state.State) bool { return st.Index >= index && s.JoinedIn(st) }); err != nil {
 			return nil, err
 		}
-		status, err := s.balance.Status(ctx, resource)
+		status, err := s.Balance.Status(ctx, resource)
 		return &status, err
 	}
-	client, err := s.peer(node)
+	client, err := s.Peer(node)
 	if err != nil {
 		return nil, err
 	}
@@ -50,9 +50,9 @@ func (s *balancingService) Directed(ctx context.Context, node, resource string, 
 	return client.Directed(ctx, resource, index)
 }
 
-// unmended tells of the damaged tables here that no monitor reports and nothing repairs, as in maintenance.
-func (s *balancingService) unmended() (lines []string) {
-	damage := s.balance.Damage()
+// Unmended tells of the damaged tables here that no monitor reports and nothing repairs, as in maintenance.
+func (s *Service) Unmended() (lines []string) {
+	damage := s.Balance.Damage()
 	for _, name := range slices.Sorted(maps.Keys(damage)) {
 		lines = append(lines, unmendedText(name, damage[name]))
 	}
@@ -63,10 +63,10 @@ func unmendedText(resource, damage string) string {
 	return damage + ", so " + resource + " will not distribute connections as configured until its maintenance ends"
 }
 
-// faults are this node's objections to its firewall, the virtual servers that are down here, and their silent servers.
-func (s *balancingService) faults() (out fault.List) {
-	silent, removed := s.balance.Silent(), s.balance.Removed()
-	for _, o := range s.firewall.watch.list(false) {
+// Faults are this node's objections to its firewall, the virtual servers that are down here, and their silent servers.
+func (s *Service) Faults() (out fault.List) {
+	silent, removed := s.Balance.Silent(), s.Balance.Removed()
+	for _, o := range s.Firewall.watch.list(false) {
 		out = append(out, fault.Objection{Text: o.Text, Resources: o.Resources, Stops: o.Stops, Ends: o.Ends}.Faults()...)
 		for name, endpoints := range o.Unreached {
 			silent[name] = slices.Concat(silent[name], endpoints)
@@ -75,7 +75,7 @@ func (s *balancingService) faults() (out fault.List) {
 	for _, name := range slices.Sorted(maps.Keys(removed)) {
 		out = append(out, fault.Fault{Code: fault.DropsClients, Resource: name, Text: unmendedText(name, removed[name])})
 	}
-	for _, name := range s.balance.Unanswered() {
+	for _, name := range s.Balance.Unanswered() {
 		out = append(out, fault.Fault{Code: fault.DropsClients, Resource: name, Text: "no backend server of " + name + " is responding to clients"})
 	}
 	for _, name := range slices.Sorted(maps.Keys(silent)) {
@@ -86,9 +86,9 @@ func (s *balancingService) faults() (out fault.List) {
 	return out
 }
 
-// publish brings changes of those faults to the log before the result of a virtual server's monitor. A preferred
+// Publish brings changes of those faults to the log before the result of a virtual server's monitor. A preferred
 // node takes its resources back as soon as its probes are in, and people act on what a monitor tells.
-func (s *balancingService) publish(ctx context.Context, r state.Result) {
+func (s *Service) Publish(ctx context.Context, r state.Result) {
 	st := s.Machine.State()
 	me, task := st.Nodes[s.Name], r.Record.Operation
 	if op := st.Pending[r.Op]; op != nil { // the answer to an order, such as a probe, does not name its task
@@ -99,13 +99,13 @@ func (s *balancingService) publish(ctx context.Context, r state.Result) {
 	if me == nil || task != policy.TaskMonitor || lb.Params(lb.View{State: st}.Find(state.BaseName(r.Resource))) == nil {
 		return
 	}
-	if s.firewall.check(); !slices.Equal(me.Faults().Of(append(slices.Clip(fault.Objections), fault.SilentServer)...), s.faults()) {
-		s.publishFaults(ctx)
+	if s.Firewall.Check(); !slices.Equal(me.Faults().Of(append(slices.Clip(fault.Objections), fault.SilentServer)...), s.Faults()) {
+		s.PublishFaults(ctx)
 	}
 }
 
 // balancedCluster is the cluster as the agent of virtual servers sees it.
-type balancedCluster struct{ *balancingService }
+type balancedCluster struct{ *Service }
 
 func (c balancedCluster) balancers() lb.View {
 	return lb.View{State: c.Machine.State(), Now: time.Now()}
@@ -142,5 +142,5 @@ func (c balancedCluster) Record(ctx context.Context, resource string, all map[st
 	for name, v := range all {
 		set.Verdicts[name] = state.Verdict(v)
 	}
-	return c.proposeOnce(ctx, state.Command{SetVerdicts: set})
+	return c.ProposeOnce(ctx, state.Command{SetVerdicts: set})
 }

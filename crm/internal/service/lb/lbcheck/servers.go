@@ -1,4 +1,4 @@
-package precheck
+package lbcheck
 
 import (
 	"cmp"
@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/holdfast-ha/holdfast/agents/balance"
+	"github.com/holdfast-ha/holdfast/crm/internal/change/precheck"
 	"github.com/holdfast-ha/holdfast/crm/internal/finding"
 	"github.com/holdfast-ha/holdfast/crm/internal/service/lb"
 	"github.com/holdfast-ha/holdfast/crm/state"
@@ -40,20 +41,20 @@ type serverTrial struct {
 }
 
 // AskForChange adds the questions about the virtual servers that differ from those of before. addresses are those of the nodes.
-func AskForChange(r *Round, before *policy.Config, addresses map[string][]string) {
-	r.tryServers(before, r.after, addresses)
-	r.askForPorts()
-	r.AskFirewalls(r.now, addresses)
+func AskForChange(r *precheck.Round, before *policy.Config, addresses map[string][]string) {
+	tryServers(r, before, r.After, addresses)
+	askForPorts(r)
+	AskFirewalls(r, r.Now, addresses)
 }
 
 // tryServers asks the directors about virtual servers whose checks or servers differ between two configurations.
-func (r *Round) tryServers(before, after *policy.Config, addresses map[string][]string) {
-	v := lb.View{State: r.state, Addresses: addresses, Now: r.now}
+func tryServers(r *precheck.Round, before, after *policy.Config, addresses map[string][]string) {
+	v := lb.View{State: r.State, Addresses: addresses, Now: r.Now}
 	own := ownAddresses(after, addresses)
 	state.EachResource(after, func(res *policy.Resource) {
 		s, ok := lb.Service(res)
 		if ok {
-			r.trySorry(v.Director(res.ID), s, state.FindResource(before, res.ID), res)
+			trySorry(r, v.Director(res.ID), s, state.FindResource(before, res.ID), res)
 		}
 		if !ok || len(s.Checks) == 0 {
 			return
@@ -84,20 +85,20 @@ func (r *Round) tryServers(before, after *policy.Config, addresses map[string][]
 		if t.asked = s.Checks; moved || newProtocol {
 			t.asked = s.TrialChecks(t.members)
 		}
-		r.tryDirector(t)
+		tryDirector(r, t)
 		if moved || checks != check.Text(old.Checks...) {
-			r.tryBackups(t)
+			tryBackups(r, t)
 		}
 	})
 }
 
-func (r *Round) tryDirector(t *serverTrial) {
-	r.judge(func() finding.List { return r.failedServers(t) })
-	r.ask(t.node, t.question(), func(a Answer) { t.answers = a.Checks })
+func tryDirector(r *precheck.Round, t *serverTrial) {
+	r.Judge(func() finding.List { return failedServers(r, t) })
+	r.Ask(t.node, t.question(), func(a precheck.Answer) { t.answers = a.Checks })
 }
 
-func (t *serverTrial) question() Question {
-	return Trial(t.resource, check.Text(t.asked...), targetsOf(t.service, t.members)...)
+func (t *serverTrial) question() precheck.Question {
+	return precheck.Trial(t.resource, check.Text(t.asked...), targetsOf(t.service, t.members)...)
 }
 
 func targetsOf(s balance.Service, members []balance.Server) []check.Target {
@@ -125,33 +126,33 @@ func placeOf(res *policy.Resource, names ...string) policy.Pos {
 }
 
 // failedServers tells of the servers that did not pass.
-func (r *Round) failedServers(t *serverTrial) finding.List {
+func failedServers(r *precheck.Round, t *serverTrial) finding.List {
 	verdicts, texts := t.verdicts()
 	out := t.failedFromBackups(verdicts)
 	if len(texts) == 0 {
 		return out
 	}
-	f := finding.Finding{Code: ServersFail, Level: finding.Warn, Resource: t.resource, At: t.at, Text: strings.Join(texts, "; ")}
-	settings := lb.View{State: r.state, Now: r.now}.Settings(t.resource)
+	f := finding.Finding{Code: precheck.ServersFail, Level: finding.Warn, Resource: t.resource, At: t.at, Text: strings.Join(texts, "; ")}
+	settings := lb.View{State: r.State, Now: r.Now}.Settings(t.resource)
 	harms := false
 	if then := t.service.Decide(t.members, settings, verdicts); then.Fallback != "" {
 		f.Text, harms = f.Text+"; no healthy server would be left for new connections", t.serves
 	} else if then.Good < then.Quorum {
 		f.Text, harms = fmt.Sprintf("%s; the number of healthy servers would be below the quorum of %d", f.Text, then.Quorum), t.quorate
 	}
-	if harms && !slices.ContainsFunc(r.order, func(name string) bool { return r.mayMend(r.cases[name], t) }) {
+	if harms && !slices.ContainsFunc(r.CaseOrder, func(name string) bool { return mayMend(r, r.Cases[name], t) }) {
 		f.Level = finding.NeedsForce
 	}
-	return append(out, on([]string{t.node}, f))
+	return append(out, precheck.OnNodes([]string{t.node}, f))
 }
 
 // mayMend says whether a changed resource may make servers pass. One that is no address may do so if they
 // run on the cluster. An address may be a server's, or be in a network or bring a route that the director lacks.
-func (r *Round) mayMend(c *Case, t *serverTrial) bool {
+func mayMend(r *precheck.Round, c *precheck.Case, t *serverTrial) bool {
 	if c.Agent.Type == state.VirtualServerType {
 		return false
 	}
-	ip, isAddress := addressIn(c.Params["ip"])
+	ip, isAddress := precheck.AddressIn(c.Params["ip"])
 	if !isAddress {
 		return t.service.Clone != "" || slices.ContainsFunc(t.members, func(m balance.Server) bool { return t.own[m.Address.String()] })
 	}
@@ -161,15 +162,15 @@ func (r *Round) mayMend(c *Case, t *serverTrial) bool {
 		network = netip.PrefixFrom(own, own.BitLen()/2)
 	}
 	return slices.ContainsFunc(t.members, func(m balance.Server) bool {
-		return m.Address == own || r.goesWith(c.Resource, t) && (network.Contains(m.Address) || c.Params["routes"] != "")
+		return m.Address == own || goesWith(r, c.Resource, t) && (network.Contains(m.Address) || c.Params["routes"] != "")
 	})
 }
 
 // goesWith says whether a resource is in one group with the virtual server or with its address.
-func (r *Round) goesWith(resource string, t *serverTrial) bool {
+func goesWith(r *precheck.Round, resource string, t *serverTrial) bool {
 	return slices.ContainsFunc(t.config.Resources, func(top policy.Resource) bool {
 		parts := state.Descendants(&top)
-		return parts[resource] && (parts[t.resource] || addressesIn(&policy.Config{Resources: []policy.Resource{top}})[t.service.Address.String()])
+		return parts[resource] && (parts[t.resource] || precheck.AddressesIn(&policy.Config{Resources: []policy.Resource{top}})[t.service.Address.String()])
 	})
 }
 
@@ -193,7 +194,7 @@ func (t *serverTrial) verdicts() (verdicts map[string]balance.Verdict, texts []s
 	}
 	for _, b := range []badServers{failed, closed} {
 		if len(b.names) > 0 {
-			texts = append(texts, fmt.Sprintf("%s; %d of %d servers of %s %s: %s", b.first, len(b.names), len(t.members), t.resource, b.effect, some(b.names)))
+			texts = append(texts, fmt.Sprintf("%s; %d of %d servers of %s %s: %s", b.first, len(b.names), len(t.members), t.resource, b.effect, precheck.SomeNames(b.names)))
 		}
 	}
 	if slices.ContainsFunc(t.members, func(m balance.Server) bool { return !verdicts[m.Name].Good && m.Port == 0 && m.Address.Is6() }) {
@@ -214,7 +215,7 @@ func (b *badServers) add(name string, a check.Answer) {
 
 // ownAddresses are those of the nodes and of a configuration's resources.
 func ownAddresses(c *policy.Config, addresses map[string][]string) map[string]bool {
-	own := addressesIn(c)
+	own := precheck.AddressesIn(c)
 	for _, links := range addresses {
 		for _, text := range links {
 			if at, err := netip.ParseAddrPort(text); err == nil {
@@ -227,17 +228,17 @@ func ownAddresses(c *policy.Config, addresses map[string][]string) map[string]bo
 
 // trySorry has the director connect once to a new sorry server. No check asks that one, so a mistyped
 // address would show only when all servers have failed.
-func (r *Round) trySorry(director string, s balance.Service, before, after *policy.Resource) {
+func trySorry(r *precheck.Round, director string, s balance.Service, before, after *policy.Resource) {
 	if director == "" || s.Sorry == nil || s.Method != "nat" || slices.ContainsFunc(s.Listen, func(l balance.Listen) bool { return l.Protocol != "tcp" }) {
 		return
 	}
 	if lb.Params(before)["sorry"] == lb.Params(after)["sorry"] {
 		return
 	}
-	q := Trial(after.ID, string(check.TCP), s.Target(*s.Sorry))
-	q.aside = true
-	r.try(director, q, func(a check.Answer) finding.Finding {
+	q := precheck.Trial(after.ID, string(check.TCP), s.Target(*s.Sorry))
+	q.Aside = true
+	r.Try(director, q, func(a check.Answer) finding.Finding {
 		text := a.String() + "; the sorry (fallback) server of " + after.ID + " could not serve clients"
-		return finding.Finding{Code: ServersFail, Level: finding.Warn, Resource: after.ID, At: placeOf(after, "sorry"), Text: text}
+		return finding.Finding{Code: precheck.ServersFail, Level: finding.Warn, Resource: after.ID, At: placeOf(after, "sorry"), Text: text}
 	})
 }

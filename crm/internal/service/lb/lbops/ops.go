@@ -1,4 +1,5 @@
-package ops
+// Package lbops carries out the API requests about virtual servers.
+package lbops
 
 import (
 	"cmp"
@@ -14,26 +15,27 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
 	"github.com/holdfast-ha/holdfast/crm/internal/change/guard"
 	"github.com/holdfast-ha/holdfast/crm/internal/change/inquiry"
+	"github.com/holdfast-ha/holdfast/crm/internal/change/ops"
 	"github.com/holdfast-ha/holdfast/crm/internal/finding"
 	"github.com/holdfast-ha/holdfast/crm/internal/node/backend"
-	"github.com/holdfast-ha/holdfast/crm/internal/observe/health"
 	"github.com/holdfast-ha/holdfast/crm/internal/service/lb"
+	"github.com/holdfast-ha/holdfast/crm/internal/service/lb/lbhealth"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 	"github.com/holdfast-ha/holdfast/internal/nearest"
 )
 
 // SetServer drains a server, ends that, or sets its weight.
-func (r *Request) SetServer(name, server, verb string, req apitypes.ServerRequest) (*apitypes.Change, error) {
-	v := health.BalancerView(r.backend.State(), r.backend.Cluster(), time.Now())
+func SetServer(r *ops.Request, name, server, verb string, req apitypes.ServerRequest) (*apitypes.Change, error) {
+	v := lbhealth.View(r.Backend.State(), r.Backend.Cluster(), time.Now())
 	set := &state.SetServer{Resource: name, Server: server}
 	resource := v.Find(set.Resource)
 	configured, ok := lb.Service(resource)
 	if !ok {
-		return nil, r.noVirtualServer(v.State, set.Resource)
+		return nil, noVirtualServer(r.Service, v.State, set.Resource)
 	}
 	service, _ := v.InUse(resource)
-	if err := r.knownServer(v, set, service, configured); err != nil {
+	if err := knownServer(r.Service, v, set, service, configured); err != nil {
 		return nil, err
 	}
 	effect, err := fill(req, set, verb, v.Now)
@@ -49,7 +51,7 @@ func (r *Request) SetServer(name, server, verb string, req apitypes.ServerReques
 		}
 	}
 	text := fmt.Sprintf("server %s of %s %s", set.Server, set.Resource, effect)
-	answer, err := r.Submit(ofResource(guard.SetServer, name, apitypes.ResourceRequest{Force: req.Force}, text, state.Command{SetServer: set}))
+	answer, err := r.Submit(ops.OfResource(guard.SetServer, name, apitypes.ResourceRequest{Force: req.Force}, text, state.Command{SetServer: set}))
 	if err == nil && answer.Changed && !r.DryRun && set.Weight != nil && v.State.Settings.Servers[name][server].Drain.Holds(v.Now) {
 		answer.Notes = append(answer.Notes, server+" stays drained")
 	}
@@ -86,10 +88,10 @@ func fill(req apitypes.ServerRequest, set *state.SetServer, verb string, now tim
 
 // knownServer refuses a name that is no server. With a clone any node is one, so that a node can
 // be drained before the clone starts there; and a setting that outlived its server can be ended.
-func (s *Service) knownServer(v lb.View, set *state.SetServer, inUse, configured balance.Service) error {
+func knownServer(s *ops.Service, v lb.View, set *state.SetServer, inUse, configured balance.Service) error {
 	var names []string
 	if inUse.Clone != "" || configured.Clone != "" {
-		names = backend.KnownNodes(s.backend)
+		names = backend.KnownNodes(s.Backend)
 	}
 	for _, server := range slices.Concat(inUse.Servers, configured.Servers) {
 		if !slices.Contains(names, server.Name) {
@@ -117,14 +119,14 @@ func (s *Service) knownServer(v lb.View, set *state.SetServer, inUse, configured
 
 // VirtualServers describes all virtual servers, or those that a name
 // stands for, with the connections that their directors count.
-func (r *Request) VirtualServers(name string) ([]apitypes.VirtualServer, error) {
-	st := r.backend.State()
-	v := health.BalancerView(st, r.backend.Cluster(), time.Now())
-	all := health.VirtualServers(v)
+func VirtualServers(r *ops.Request, name string) ([]apitypes.VirtualServer, error) {
+	st := r.Backend.State()
+	v := lbhealth.View(st, r.Backend.Cluster(), time.Now())
+	all := lbhealth.VirtualServers(v)
 	if name != "" {
 		parts := lb.StandsFor(v, name)
 		if all = slices.DeleteFunc(all, func(vs apitypes.VirtualServer) bool { return !parts[vs.Resource] }); len(all) == 0 {
-			return nil, r.noVirtualServer(st, name)
+			return nil, noVirtualServer(r.Service, st, name)
 		}
 	}
 	ctx, cancel := context.WithTimeout(r.Ctx, inquiry.ShortLimit)
@@ -133,7 +135,7 @@ func (r *Request) VirtualServers(name string) ([]apitypes.VirtualServer, error) 
 	for i := range all {
 		if vs := &all[i]; vs.Director != "" && vs.Silent == "" {
 			asked.Go(func() {
-				if status, err := r.backend.Directed(ctx, vs.Director, vs.Resource, st.Index); err != nil {
+				if status, err := r.Backend.Directed(ctx, vs.Director, vs.Resource, st.Index); err != nil {
 					vs.Silent = apitypes.WhySilent(err)
 				} else {
 					vs.Status, vs.Counted = v.WithSilent(vs.Resource, v.Counted(vs.Resource, *status)), true
@@ -145,12 +147,12 @@ func (r *Request) VirtualServers(name string) ([]apitypes.VirtualServer, error) 
 	return append([]apitypes.VirtualServer{}, all...), nil
 }
 
-func (s *Service) noVirtualServer(st *state.State, name string) error {
+func noVirtualServer(s *ops.Service, st *state.State, name string) error {
 	if state.FindResource(st.Config.Policy, name) == nil {
 		if names := (lb.View{State: st}).At(name); len(names) > 0 {
 			return apitypes.Errorf(apitypes.NoSuch, "specify a virtual server by name; virtual servers at %s: %s", name, strings.Join(names, ", "))
 		}
-		return backend.NoResource(s.backend.State(), name)
+		return backend.NoResource(s.Backend.State(), name)
 	}
 	parts := mapkeys.Sorted(lb.WithVirtualServers(st.Config.Policy, name))
 	parts = slices.DeleteFunc(parts, func(part string) bool {
@@ -163,14 +165,14 @@ func (s *Service) noVirtualServer(st *state.State, name string) error {
 }
 
 // Directed answers another member about a virtual server that runs here.
-func (r *Request) Directed(name, atIndex string) (*balance.Status, error) {
+func Directed(r *ops.Request, name, atIndex string) (*balance.Status, error) {
 	index, err := strconv.ParseUint(cmp.Or(atIndex, "0"), 10, 64)
 	if err != nil {
 		return nil, apitypes.Errorf(apitypes.BadRequest, "index must be a numeric log index")
 	}
 	ctx, cancel := context.WithTimeout(r.Ctx, inquiry.ShortLimit)
 	defer cancel()
-	status, err := r.backend.Directed(ctx, r.backend.Self(), name, index)
+	status, err := r.Backend.Directed(ctx, r.Backend.Self(), name, index)
 	if err != nil {
 		return nil, apitypes.Errorf(apitypes.Unavailable, "%v", err)
 	}

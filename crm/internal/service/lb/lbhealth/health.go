@@ -1,4 +1,5 @@
-package health
+// Package lbhealth describes virtual servers for the status, and checks their health.
+package lbhealth
 
 import (
 	"cmp"
@@ -22,8 +23,8 @@ import (
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
-// BalancerView is a state as its virtual servers see it.
-func BalancerView(st *state.State, c apitypes.Cluster, now time.Time) lb.View {
+// View is a state as its virtual servers see it.
+func View(st *state.State, c apitypes.Cluster, now time.Time) lb.View {
 	return lb.View{State: st, Addresses: c.Addresses(), Now: now}
 }
 
@@ -38,7 +39,7 @@ func VirtualServers(v lb.View) []apitypes.VirtualServer {
 		}
 		one := apitypes.VirtualServer{
 			Resource: r.ID, Address: s.Address.String(), Method: string(s.Method), Clone: s.Clone, Director: v.LastDirector(r.ID),
-			Status: v.WithSilent(r.ID, v.Status(r.ID, s)), Checks: len(s.Checks), Adopts: s.Adopts(), Settings: serverSettings(v, r.ID), Outdated: v.Outdated(r), Deleted: v.Deleted(r.ID),
+			Status: v.WithSilent(r.ID, v.Status(r.ID, s)), Checks: len(s.Checks), Adopts: s.Adopts(), Settings: ServerSettings(v, r.ID), Outdated: v.Outdated(r), Deleted: v.Deleted(r.ID),
 		}
 		one.Silent = v.Absence(one.Director)
 		for _, l := range s.Listen {
@@ -54,7 +55,7 @@ func VirtualServers(v lb.View) []apitypes.VirtualServer {
 	return all
 }
 
-func serverSettings(v lb.View, resource string) []apitypes.ManualRule {
+func ServerSettings(v lb.View, resource string) []apitypes.ManualRule {
 	var rules []apitypes.ManualRule
 	servers := v.State.Settings.Servers[resource]
 	for _, name := range mapkeys.Sorted(servers) {
@@ -108,7 +109,7 @@ func (o Objection) StopsOn(resource, node string) bool {
 
 // Outlook is a state for its virtual servers, with the placement that is planned for it.
 func Outlook(st *state.State, placement []policy.Placement, c apitypes.Cluster, now time.Time) lb.Outlook {
-	o := lb.Outlook{View: BalancerView(st, c, now), Nodes: map[string][]string{}, Unmanaged: map[string]bool{}}
+	o := lb.Outlook{View: View(st, c, now), Nodes: map[string][]string{}, Unmanaged: map[string]bool{}}
 	for name, places := range lookup.ByResource(placement) {
 		for _, p := range places {
 			o.Nodes[name] = append(o.Nodes[name], p.Node)
@@ -120,9 +121,9 @@ func Outlook(st *state.State, placement []policy.Placement, c apitypes.Cluster, 
 	return o
 }
 
-// listVirtualServers lists their servers' settings with those of nodes and resources.
-func listVirtualServers(b *report.Builder) {
-	b.Out.VirtualServers = VirtualServers(BalancerView(b.State, b.Cluster, b.Now))
+// Describe lists their servers' settings with those of nodes and resources.
+func Describe(b *report.Builder) {
+	b.Out.VirtualServers = VirtualServers(View(b.State, b.Cluster, b.Now))
 	for i, vs := range b.Out.VirtualServers {
 		b.Out.Manual, b.Out.VirtualServers[i].Settings = append(b.Out.Manual, vs.Settings...), nil
 	}
@@ -137,7 +138,7 @@ const (
 	Untied            finding.Code = "virtual-server-untied"
 )
 
-var balancerCodes = []finding.Explanation{
+var Codes = []finding.Explanation{
 	{Code: AddressUnserved, Meaning: "A virtual IP address and its virtual server are on different nodes, so clients cannot reach any backend server.", Remedy: "End the maintenance of the resource that did not move, or move the other resource back."},
 	{Code: AddressWithoutVIP, Meaning: "A virtual server is colocated with a vip resource, but listens on a different address, which no resource configures. This is usually a typo.", Remedy: "Correct the address of the virtual server or of the vip."},
 	{Code: NoGoodServer, Meaning: "All servers of a virtual server have failed or are drained.", Remedy: "Repair a failed server, or return a drained server to service with 'crm lb ready'. 'crm lb status' shows why each server is unavailable."},
@@ -145,9 +146,9 @@ var balancerCodes = []finding.Explanation{
 	{Code: Untied, Meaning: "A virtual server and the vip resource that provides its address run on different nodes, because no constraint keeps them together.", Remedy: "Give the virtual server 'with = [VIP]', or put both into a group."},
 }
 
-// unservedAddresses finds the virtual servers that could not follow their address, and those that failures have left
+// UnservedAddresses finds the virtual servers that could not follow their address, and those that failures have left
 // without a server. Drains alone are the operator's wish.
-func unservedAddresses(b *report.Builder) {
+func UnservedAddresses(b *report.Builder) {
 	if len(b.Out.VirtualServers) == 0 {
 		return
 	}
@@ -169,9 +170,9 @@ func failedOf(vs apitypes.VirtualServer) []balance.ServerStatus {
 	return slices.DeleteFunc(slices.Clone(vs.Servers), func(s balance.ServerStatus) bool { return vs.Director == "" || s.State != balance.Failed })
 }
 
-// objections is critical for a director that stops clients now. A cause that also keeps the virtual server from starting
+// Objections is critical for a director that stops clients now. A cause that also keeps the virtual server from starting
 // is left to reportedFaults.
-func objections(b *report.Builder) {
+func Objections(b *report.Builder) {
 	all := ObjectionsIn(b.State)
 	for _, o := range all {
 		if len(o.Resources) > 0 && !slices.ContainsFunc(o.Resources, func(name string) bool { return !judgedByPeer(b, all, name) }) {
@@ -201,8 +202,8 @@ func judgedByPeer(b *report.Builder, all []Objection, resource string) bool {
 		})
 }
 
-// failedServers also finds the changes of a virtual server that wait for the end of its maintenance.
-func failedServers(b *report.Builder) {
+// FailedServers also finds the changes of a virtual server that wait for the end of its maintenance.
+func FailedServers(b *report.Builder) {
 	for _, vs := range b.Out.VirtualServers {
 		name := vs.Resource
 		if vs.Outdated && slices.ContainsFunc(b.Out.Resources, func(r apitypes.Resource) bool { return unmanagedIn(r, name) }) {
@@ -216,9 +217,9 @@ func failedServers(b *report.Builder) {
 	}
 }
 
-// addressesWithoutVIP finds the virtual servers that run with vips and balance another address.
+// AddressesWithoutVIP finds the virtual servers that run with vips and balance another address.
 // One that runs with no vip is reached in a way that the cluster does not know.
-func addressesWithoutVIP(b *report.Builder) {
+func AddressesWithoutVIP(b *report.Builder) {
 	if len(b.Out.VirtualServers) == 0 {
 		return
 	}
@@ -239,8 +240,8 @@ func addressesWithoutVIP(b *report.Builder) {
 	}
 }
 
-// untiedVirtualServers finds those that nothing ties to their address, and that run on another node than it.
-func untiedVirtualServers(b *report.Builder) {
+// UntiedVirtualServers finds those that nothing ties to their address, and that run on another node than it.
+func UntiedVirtualServers(b *report.Builder) {
 	c := b.State.Config.Policy
 	state.EachResource(c, func(vs *policy.Resource) {
 		address, err := netip.ParseAddr(lb.Params(vs)["address"])

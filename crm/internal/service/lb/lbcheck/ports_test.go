@@ -1,4 +1,4 @@
-package precheck
+package lbcheck
 
 import (
 	"fmt"
@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/agents"
+	"github.com/holdfast-ha/holdfast/crm/internal/change/precheck"
 	"github.com/holdfast-ha/holdfast/crm/internal/finding"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/policy"
@@ -63,13 +64,13 @@ func TestAVirtualServerTakesNoPortUnnoticed(t *testing.T) {
 		for _, res := range c.before {
 			st.Nodes["n1"].History[res.ID] = &state.ResourceHistory{Records: map[string]policy.OpRecord{"last_0": {Operation: policy.TaskStart, Status: policy.OpDone}}}
 		}
-		r := Changes(st, time.Now(), st.Config.Policy, &policy.Config{Resources: c.after})
+		r := precheck.Changes(st, time.Now(), st.Config.Policy, &policy.Config{Resources: c.after})
 		AskForChange(r, st.Config.Policy, nil)
-		answers := make([]Answer, len(r.Questions["n1"]))
+		answers := make([]precheck.Answer, len(r.Questions["n1"]))
 		for i, q := range r.Questions["n1"] {
-			if q.Kind() == AskPorts {
+			if q.Kind() == precheck.AskPorts {
 				q.Params["ports"] = strings.ReplaceAll(q.Params["ports"], "192.0.2.100", "127.0.0.2") // no virtual address is on loopback
-				answers[i] = TakenPorts(t.Context(), Machine{}, q)
+				answers[i] = TakenPorts(t.Context(), precheck.Machine{}, q)
 			}
 		}
 		r.Take("n1", answers)

@@ -1,4 +1,4 @@
-package precheck
+package lbcheck
 
 import (
 	"context"
@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/agents/balance"
+	"github.com/holdfast-ha/holdfast/crm/internal/change/precheck"
 	"github.com/holdfast-ha/holdfast/crm/internal/finding"
 	"github.com/holdfast-ha/holdfast/crm/internal/service/lb"
 	"github.com/holdfast-ha/holdfast/crm/state"
@@ -39,12 +40,12 @@ type newPorts struct {
 }
 
 // askForPorts asks the node that has the address of a virtual server about its new ports.
-func (r *Round) askForPorts() {
+func askForPorts(r *precheck.Round) {
 	var taken finding.List
-	r.judge(func() finding.List { return taken })
+	r.Judge(func() finding.List { return taken })
 	var inForce []balance.Service
 	holders := map[string][]string{} // resources, by address
-	state.EachResource(r.state.Config.Policy, func(res *policy.Resource) {
+	state.EachResource(r.State.Config.Policy, func(res *policy.Resource) {
 		if s, ok := lb.Service(res); ok {
 			inForce = append(inForce, s)
 		} else if res.Kind == policy.Primitive {
@@ -53,7 +54,7 @@ func (r *Round) askForPorts() {
 			}
 		}
 	})
-	state.EachResource(r.after, func(res *policy.Resource) {
+	state.EachResource(r.After, func(res *policy.Resource) {
 		s, ok := lb.Service(res)
 		if !ok {
 			return
@@ -68,12 +69,12 @@ func (r *Round) askForPorts() {
 		}
 		var nodes []string
 		for _, holder := range holders[s.Address.String()] {
-			nodes = slices.AppendSeq(nodes, maps.Keys(r.state.Instances(holder)))
+			nodes = slices.AppendSeq(nodes, maps.Keys(r.State.Instances(holder)))
 		}
 		for _, node := range nodes {
-			r.ask(node, AskPorts.about(res.ID, "ports", string(text)), func(a Answer) {
+			r.Ask(node, precheck.AskPorts.About(res.ID, "ports", string(text)), func(a precheck.Answer) {
 				if a.Reason != "" {
-					taken = append(taken, r.portInUse(res.ID, node, a))
+					taken = append(taken, portInUse(r, res.ID, node, a))
 				}
 			})
 		}
@@ -81,7 +82,7 @@ func (r *Round) askForPorts() {
 }
 
 // TakenPorts answers with the ports that programs have.
-func TakenPorts(_ context.Context, _ Machine, q Question) Answer {
+func TakenPorts(_ context.Context, _ precheck.Machine, q precheck.Question) precheck.Answer {
 	var s newPorts
 	_ = json.Unmarshal([]byte(q.Params["ports"]), &s) // then there are none
 	var taken []string
@@ -94,7 +95,7 @@ func TakenPorts(_ context.Context, _ Machine, q Question) Answer {
 			}
 		}
 	}
-	return Answer{Reason: strings.Join(taken, ", and ")}
+	return precheck.Answer{Reason: strings.Join(taken, ", and ")}
 }
 
 // hasLocalServer reports whether a virtual server passes the connections to a port on to that same port of this machine.
@@ -106,17 +107,17 @@ func (s newPorts) hasLocalServer(port uint16) bool {
 	})
 }
 
-func (r *Round) portInUse(resource, node string, a Answer) finding.Finding {
+func portInUse(r *precheck.Round, resource, node string, a precheck.Answer) finding.Finding {
 	f := finding.Finding{
 		Code: a.Finding, Level: finding.NeedsForce, Resource: resource, Object: "listen",
 		Text: resource + " would take " + a.Reason + ", so new clients would no longer reach that program",
 	}
-	state.EachResource(r.state.Config.Policy, func(res *policy.Resource) {
-		if res.Kind == policy.Primitive && lb.Params(res) == nil && (r.cases[res.ID] != nil || r.places[res.ID] == nil) && activeOn(r.state, res.ID)[node] {
+	state.EachResource(r.State.Config.Policy, func(res *policy.Resource) {
+		if res.Kind == policy.Primitive && lb.Params(res) == nil && (r.Cases[res.ID] != nil || r.Places[res.ID] == nil) && precheck.ActiveOn(r.State, res.ID)[node] {
 			f.Level = finding.Warn
 		}
 	})
-	return on([]string{node}, f)
+	return precheck.OnNodes([]string{node}, f)
 }
 
 // A firewall may stop the clients of a virtual server whose checks all pass. So every node that may become the director
@@ -128,14 +129,14 @@ func Sites(st *state.State, now time.Time, addresses map[string][]string) map[st
 	if len(v.VirtualServers()) == 0 {
 		return nil
 	}
-	return v.Sites(Possible(st.Allowed(now)))
+	return v.Sites(precheck.Possible(st.Allowed(now)))
 }
 
 // CheckedAddresses are the floating addresses that a node may get, with the ports that checks from a peer test. Each
 // is described as a virtual server of the method "direct", whose packets also pass the input chain unchanged.
 func CheckedAddresses(st *state.State, node string, now time.Time) (sites []balance.Site) {
 	state.EachResource(st.Config.Policy, func(r *policy.Resource) {
-		for _, op := range lists.Filter(r.Operations.List, FromPeer) {
+		for _, op := range lists.Filter(r.Operations.List, precheck.FromPeer) {
 			checks, _ := check.Parse(op.Check())
 			at := checks[0].Resolve(check.Target{})
 			if protocol := "tcp"; checks[0].AsksPort() && slices.Contains(lb.AddressesOf(r), at.Host) {
@@ -156,10 +157,10 @@ func CheckedAddresses(st *state.State, node string, now time.Time) (sites []bala
 
 // AskFirewalls asks about the firewall for the virtual servers of the round. The round of a configuration also
 // asks members that are in standby or banned, for that is when firewalls are worked on.
-func (r *Round) AskFirewalls(now time.Time, addresses map[string][]string) {
-	st := *r.state
-	if r.after != nil {
-		st.Config.Policy, st.Removed = r.after, nil
+func AskFirewalls(r *precheck.Round, now time.Time, addresses map[string][]string) {
+	st := *r.State
+	if r.After != nil {
+		st.Config.Policy, st.Removed = r.After, nil
 	}
 	asked, anywhere := map[string]map[string]bool{}, map[string]bool{}
 	for node, questions := range r.Questions {
@@ -170,36 +171,36 @@ func (r *Round) AskFirewalls(now time.Time, addresses map[string][]string) {
 	}
 	for node, sites := range Sites(&st, now, addresses) {
 		sites = slices.DeleteFunc(sites, func(s balance.Site) bool {
-			return !asked[node][s.Resource] && !(r.after != nil && anywhere[s.Resource] && st.Nodes[node] != nil && st.Nodes[node].Phase == state.PhaseMember)
+			return !asked[node][s.Resource] && !(r.After != nil && anywhere[s.Resource] && st.Nodes[node] != nil && st.Nodes[node].Phase == state.PhaseMember)
 		})
-		r.askFirewall(node, sites, func(a Answer) { r.takeObjections(node, sites[0].Resource, a) })
+		askFirewall(r, node, sites, func(a precheck.Answer) { takeObjections(r, node, sites[0].Resource, a) })
 	}
 }
 
-func (r *Round) askFirewall(node string, sites []balance.Site, take func(Answer)) {
+func askFirewall(r *precheck.Round, node string, sites []balance.Site, take func(precheck.Answer)) {
 	if text, err := json.Marshal(sites); err == nil && len(sites) > 0 {
-		r.ask(node, AskFirewall.about(sites[0].Resource, "sites", string(text)), take)
+		r.Ask(node, precheck.AskFirewall.About(sites[0].Resource, "sites", string(text)), take)
 	}
 }
 
 // ExamineFirewall answers with the objections to this node's firewall.
-func ExamineFirewall(_ context.Context, _ Machine, q Question) Answer {
+func ExamineFirewall(_ context.Context, _ precheck.Machine, q precheck.Question) precheck.Answer {
 	var sites []balance.Site
 	_ = json.Unmarshal([]byte(q.Params["sites"]), &sites) // then there are none
-	return Answer{Objections: balance.Firewall(sites)}
+	return precheck.Answer{Objections: balance.Firewall(sites)}
 }
 
-func (r *Round) takeObjections(node, resource string, a Answer) {
+func takeObjections(r *precheck.Round, node, resource string, a precheck.Answer) {
 	for _, o := range a.Objections {
-		f, said := finding.Finding{Resource: resource}, Answer{Finding: a.Finding, Reason: o.Text}
+		f, said := finding.Finding{Resource: resource}, precheck.Answer{Finding: a.Finding, Reason: o.Text}
 		if len(o.Resources) > 0 {
 			f.Resource = o.Resources[0]
 		}
 		if !o.Certain {
-			said.Finding = FirewallDoubt
+			said.Finding = precheck.FirewallDoubt
 		}
-		if o.Certain || r.after != nil { // a move is no occasion to repeat doubts
-			r.remarks.note(node, said, f)
+		if o.Certain || r.After != nil { // a move is no occasion to repeat doubts
+			r.Remarks.Note(node, said, f)
 		}
 	}
 }

@@ -1,4 +1,4 @@
-package operate
+package lbcmd
 
 import (
 	"encoding/json"

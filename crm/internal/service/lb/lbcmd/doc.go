@@ -1,0 +1,2 @@
+// Package lbcmd implements 'crm lb'.
+package lbcmd
