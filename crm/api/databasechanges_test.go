@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
-	"github.com/holdfast-ha/holdfast/crm/internal/observe/health"
+	"github.com/holdfast-ha/holdfast/crm/internal/service/db/dbhealth"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/internal/testenv"
 	"github.com/holdfast-ha/holdfast/policy"
@@ -25,8 +25,8 @@ func TestDifferingDataIsCritical(t *testing.T) {
 		t.Fatal(err)
 	}
 	const want = "db: n2 has writes that n1 lacks (16 kB of WAL): n2 is at 0/9000, and n1 at 0/5000"
-	if !slices.ContainsFunc(st.Findings, func(f apitypes.Finding) bool { return f.Code == health.DataDiffers && f.Critical && f.Text == want }) ||
-		!slices.ContainsFunc(st.Findings, func(f apitypes.Finding) bool { return f.Code == health.CannotKeep && f.Critical && f.Node == "n3" }) {
+	if !slices.ContainsFunc(st.Findings, func(f apitypes.Finding) bool { return f.Code == dbhealth.DataDiffers && f.Critical && f.Text == want }) ||
+		!slices.ContainsFunc(st.Findings, func(f apitypes.Finding) bool { return f.Code == dbhealth.CannotKeep && f.Critical && f.Node == "n3" }) {
 		t.Errorf("findings: %+v", st.Findings)
 	}
 	if d := st.Databases[0]; d.Instances[1].CanTakeOver || len(st.Replication[0].Replicas) > 0 || len(d.Kept) != 1 || d.Kept[0].Node != "n3" {

@@ -6,6 +6,7 @@ import (
 	"net/url"
 
 	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
+	"github.com/holdfast-ha/holdfast/crm/internal/service/db/dbops"
 	"github.com/holdfast-ha/holdfast/internal/datagate"
 )
 
@@ -29,13 +30,13 @@ func (c *Client) ReadDatabase(ctx context.Context, name string, req apitypes.Rea
 }
 
 func (s *Server) getDatabases(r *http.Request) (any, error) {
-	return s.request(r).Databases(s.Feed().Status()), nil
+	return dbops.Databases(s.request(r), s.Feed().Status()), nil
 }
 
 func (s *Server) postDatabase(r *http.Request, req apitypes.DatabaseRequest) (any, error) {
-	return s.request(r).ChangeDatabase(s.Feed().Status, r.PathValue("rsc"), r.PathValue("verb"), req)
+	return dbops.ChangeDatabase(s.request(r), s.Feed().Status, r.PathValue("rsc"), r.PathValue("verb"), req)
 }
 
 func (s *Server) postReading(r *http.Request, req apitypes.ReadingRequest) (any, error) {
-	return s.request(r).ReadDatabase(r.PathValue("rsc"), req)
+	return dbops.ReadDatabase(s.request(r), r.PathValue("rsc"), req)
 }

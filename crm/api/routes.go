@@ -9,6 +9,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/change/ops"
 	"github.com/holdfast-ha/holdfast/crm/internal/fleet/remoteexec"
 	"github.com/holdfast-ha/holdfast/crm/internal/observe/timeline"
+	"github.com/holdfast-ha/holdfast/crm/internal/service/db/dbops"
 	"github.com/holdfast-ha/holdfast/crm/internal/service/lb/lbops"
 )
 
@@ -45,7 +46,7 @@ func (s *Server) table() []route {
 		{"POST /v1/databases/{rsc}/{verb}", all.withDryRun(), s.answer(withBody(s.postDatabase))},
 		{"POST /v1/database-readings/{rsc}", all.orMember(), s.answer(withBody(s.postReading))},
 		{"POST /v1/address-clients/{node}", all.orMember().withContent(64 << 20), s.answer(withBody(s.postClients))},
-		{"GET /v1/databases/{rsc}/lags", look.orMember(), s.answer(named(s, "rsc", (*ops.Request).Lags))},
+		{"GET /v1/databases/{rsc}/lags", look.orMember(), s.answer(named(s, "rsc", dbops.Lags))},
 		{"GET /v1/site", look, s.answer(s.withSite(s.getSites))},
 		{"GET /v1/site/cached", look.orMember(), s.answer(s.withSite(s.getCachedSites))},
 		{"GET /v1/site/servers", look.orMember(), s.answer(s.withSite(s.getSiteServers))},

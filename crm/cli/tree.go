@@ -5,7 +5,6 @@ import (
 
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/configure"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/console"
-	"github.com/holdfast-ha/holdfast/crm/internal/cmd/database"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/drill"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/files"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/inspect"
@@ -18,6 +17,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/setup"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/site"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/try"
+	"github.com/holdfast-ha/holdfast/crm/internal/service/db/dbcmd"
 	"github.com/holdfast-ha/holdfast/crm/internal/service/lb/lbcmd"
 )
 
@@ -53,7 +53,7 @@ func tasks() []task {
 			{"node", operate.Node},
 			{"maintenance", operate.Maintenance},
 			{"ticket", operate.Ticket},
-			{"db", database.DB},
+			{"db", dbcmd.DB},
 			{"site", site.Site},
 			{"job", job.Job},
 			{"lb", lbcmd.LB},

@@ -366,7 +366,7 @@ func (d *Daemon) startLoops(ctx context.Context, ready func()) {
 		d.runController, d.runJoin, d.runExecutor, d.results.run, d.runFenceLoop, d.excuseDeparted, d.runFenceTests, d.settings.run, d.alerts.run, d.runKeys,
 		d.history.run, d.quorumEvents.run, d.runLinkFaults, d.scans.run, d.readiness.run, d.firewall.Run, d.balancing.Join, d.addresses.announceAfterSplits,
 		d.addresses.announceAfterDoubts, d.runFenceLogins, d.pings.run, databaseCluster{d}.reportDRBD, d.watchDRBDRestores, d.jobs.runScheduler, d.jobs.runRunner, d.rolls.run, d.files.run,
-		d.standalone.run, d.followWitness, d.shareClients, d.replication.run, d.sites.Run, d.metrics.run, d.runFenceMetadata, d.coordination.runReserve, d.coordination.checkCertificates,
+		d.standalone.run, d.followWitness, d.shareClients, d.replication.Run, d.sites.Run, d.metrics.run, d.runFenceMetadata, d.coordination.runReserve, d.coordination.checkCertificates,
 	)
 }
 

@@ -16,6 +16,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/api"
 	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
 	"github.com/holdfast-ha/holdfast/crm/internal/language/static"
+	"github.com/holdfast-ha/holdfast/crm/internal/service/db/dbservice"
 	"github.com/holdfast-ha/holdfast/crm/internal/service/drbd"
 	"github.com/holdfast-ha/holdfast/crm/internal/service/drbd/restore"
 	"github.com/holdfast-ha/holdfast/crm/state"
@@ -144,7 +145,7 @@ func (h drbdHost) ask(ctx context.Context, node string) (r restore.Record, err e
 			return r, err
 		}
 	}
-	reading, err := client.ReadDatabase(ctx, drbdRecord, apitypes.ReadingRequest{})
+	reading, err := client.ReadDatabase(ctx, dbservice.DRBDRecord, apitypes.ReadingRequest{})
 	if err != nil {
 		client.Close()
 		return r, err

@@ -24,6 +24,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/observe/metrics/collect"
 	"github.com/holdfast-ha/holdfast/crm/internal/observe/metrics/service"
 	"github.com/holdfast-ha/holdfast/crm/internal/service/db"
+	"github.com/holdfast-ha/holdfast/crm/internal/service/db/dbservice"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 	"github.com/holdfast-ha/holdfast/internal/trait"
@@ -45,7 +46,7 @@ type metricsService struct {
 	proposeOnce   local.ProposeFunc
 	publishFaults func(context.Context)
 	exec          func() *executor.Executor
-	lags          *lagService
+	lags          *dbservice.Service
 	balance       *balance.Agent
 
 	gauge    *service.Gauge // set before the API is served

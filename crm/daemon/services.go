@@ -15,6 +15,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/node/local"
 	"github.com/holdfast-ha/holdfast/crm/internal/node/readdress"
 	"github.com/holdfast-ha/holdfast/crm/internal/observe/telemetry"
+	"github.com/holdfast-ha/holdfast/crm/internal/service/db/dbservice"
 	"github.com/holdfast-ha/holdfast/crm/internal/service/lb/lbservice"
 	"github.com/holdfast-ha/holdfast/crm/internal/sites/link"
 	"github.com/holdfast-ha/holdfast/crm/internal/store/zkserve"
@@ -29,7 +30,7 @@ type services struct {
 	metrics      *metricsService
 	telemetry    *telemetry.Registry
 	coordination *storeService
-	replication  *lagService
+	replication  *dbservice.Service
 	sites        *link.Link
 	history      *historyService
 	alerts       *alertService
@@ -67,7 +68,7 @@ func (d *Daemon) newServices() {
 		order: d.order, peer: d.peer, proposeWithRetry: d.proposeWithRetry, locks: d.locks.HeldOn, ownsMachine: d.cfg.RunDir == DefaultConfig().RunDir,
 		settle: func(ctx context.Context, f func(*inquiry.Answers)) { ops.Settle(ctx, d, f) },
 	}
-	d.replication = &lagService{Node: node, restored: d.agents.restored, peer: d.peer, agents: map[string]Agent{
+	d.replication = &dbservice.Service{Node: node, Restored: d.agents.restored, Peer: d.peer, Agents: map[string]dbservice.Agent{
 		"postgres": d.agents.databases, "mariadb": d.agents.mariadb, "mysql": d.agents.mysql, "redis": d.agents.redis,
 	}}
 	d.sites = link.New(link.Config{Node: d, Joined: node.Joined, Member: d.peer, Secret: d.secret, Postgres: d.agents.databases, Log: d.log})

@@ -8,7 +8,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/crm/api"
 	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
-	"github.com/holdfast-ha/holdfast/crm/internal/observe/health"
+	"github.com/holdfast-ha/holdfast/crm/internal/service/db/dbhealth"
 )
 
 // dbScripts are shell commands for one database. add takes a number, and list prints all numbers in order.
@@ -69,7 +69,7 @@ func (c *cluster) repairsByCommands(db dbScripts) {
 	has(second, "1 2")
 	crm("--no-wait node online " + first)
 	c.await("the former primary keeps its data", time.Minute, func(s *api.Status) bool {
-		return slices.ContainsFunc(s.Findings, func(f apitypes.Finding) bool { return f.Code == health.DataDiffers && f.Critical && f.Node == first })
+		return slices.ContainsFunc(s.Findings, func(f apitypes.Finding) bool { return f.Code == dbhealth.DataDiffers && f.Critical && f.Node == first })
 	})
 	crm("db status", "crm db rebuild "+first)
 	crm("db rebuild "+first, "no other node is known to have these writes")

@@ -17,7 +17,7 @@ import (
 
 // SetAddresses changes the addresses or links of members. A dry run does not test the new routes.
 func (r *Request) SetAddresses(req apitypes.AddressRequest) (*apitypes.Change, error) {
-	if err := r.catchUp(r.Ctx); err != nil {
+	if err := r.CatchUp(r.Ctx); err != nil {
 		return nil, err
 	}
 	cluster, service := r.Backend.Cluster(), backend.ServicesOf(r.Backend).Addresses

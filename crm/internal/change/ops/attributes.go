@@ -127,7 +127,7 @@ func (s *Service) isSo(ctx context.Context, a apitypes.Attribute) (bool, error) 
 	if !same() {
 		return false, nil
 	}
-	if err := s.catchUp(ctx); err != nil && (a.Lasting || a.Node == "") {
+	if err := s.CatchUp(ctx); err != nil && (a.Lasting || a.Node == "") {
 		return false, err
 	}
 	return same(), nil
@@ -209,7 +209,7 @@ func checkAdd(a apitypes.Attribute) error {
 
 // sum is the latest value of an attribute plus a.Add. The caller holds the attribute's lock.
 func (s *Service) sum(ctx context.Context, a apitypes.Attribute) (string, error) {
-	if err := s.catchUp(ctx); err != nil { // another node may have changed it
+	if err := s.CatchUp(ctx); err != nil { // another node may have changed it
 		return "", err
 	}
 	var old int64

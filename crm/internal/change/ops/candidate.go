@@ -170,7 +170,7 @@ func (s *Service) tooLarge(c *candidate, next *policy.Config) config.Diagnostics
 // whatIf is the plan for a candidate's imagined events, after its change if it has one. It does not promise a
 // failover to a node which says that it lacks something for the resource.
 func (r *Request) whatIf(c *candidate, from *state.State, ch Change) (*apitypes.Plan, error) {
-	w, to := r.world(), from
+	w, to := r.World(), from
 	for _, cmd := range ch.Commands {
 		var err error
 		if to, err = lookup.Imagine(to, cmd, w.Now); err != nil {

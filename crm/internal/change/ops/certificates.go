@@ -149,7 +149,7 @@ func requestedKey(text string) (any, error) {
 
 // Revoke revokes the certificate with an id, or all of a name.
 func (r *Request) Revoke(req apitypes.RevokeRequest) (*apitypes.Change, error) {
-	if err := r.catchUp(r.Ctx); err != nil { // the name may have got another certificate
+	if err := r.CatchUp(r.Ctx); err != nil { // the name may have got another certificate
 		return nil, err
 	}
 	all := r.Backend.State().Certificates

@@ -253,12 +253,12 @@ func (s *Service) writeDue(ctx context.Context, key apitypes.Attribute, w *delay
 // Invariant: this node's own value is proposed until the outcome is known. An abandoned proposal could still
 // be applied, after a later value had been found to be current.
 func (s *Service) writeAttribute(ctx context.Context, a apitypes.Attribute, by string) error {
-	if err := s.catchUp(ctx); err != nil || sameValue(attribute(s.Backend.State(), a), a.Value) {
+	if err := s.CatchUp(ctx); err != nil || sameValue(attribute(s.Backend.State(), a), a.Value) {
 		return err
 	}
 	cmd, text := attributeCommand(a)
 	if cmd.By = by; a.Node != s.Backend.Self() { // that node may reboot meanwhile
-		_, err := s.propose(ctx, cmd, nil, a.Node, text)
+		_, err := s.Propose(ctx, cmd, nil, a.Node, text)
 		return err
 	}
 	out, err := s.Backend.Propose(ctx, cmd)

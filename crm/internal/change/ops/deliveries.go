@@ -24,7 +24,7 @@ func (r *Request) deliver(st *state.State, nodes []string, req apitypes.Delivery
 	ctx, cancel := context.WithTimeout(r.Ctx, deliveryLimit)
 	defer cancel()
 	req.Index = max(st.Deliveries.Index, st.Changed["config"])
-	return atOnce(nodes, func(node string) delivered {
+	return AtOnce(nodes, func(node string) delivered {
 		if st.Nodes[node].Phase != state.PhaseMember {
 			return delivered{node: node, err: errAway}
 		}

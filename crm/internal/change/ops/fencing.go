@@ -21,7 +21,7 @@ import (
 // fence asks for the fencing of a node. The controller picks the executor.
 func (r *Request) fence(name string, req apitypes.NodeRequest) (*apitypes.Change, error) {
 	if n := r.Backend.State().Nodes[name]; n != nil && n.Fenced { // it may have rejoined without this node's knowledge
-		if err := r.catchUp(r.Ctx); err != nil {
+		if err := r.CatchUp(r.Ctx); err != nil {
 			return nil, err
 		}
 	}

@@ -29,7 +29,7 @@ func (s *Service) inquire(ctx context.Context, answers *inquiry.Answers, round f
 			return
 		}
 		open := answers.Open()
-		for i, answer := range atOnce(open, func(q inquiry.Question) inquiry.Answer { return s.ask(ctx, q) }) {
+		for i, answer := range AtOnce(open, func(q inquiry.Question) inquiry.Answer { return s.ask(ctx, q) }) {
 			answers.Take(open[i], answer)
 		}
 	}
@@ -62,8 +62,8 @@ func (s *Service) ask(ctx context.Context, q inquiry.Question) (a inquiry.Answer
 	return a
 }
 
-// atOnce calls f for all items at the same time, and returns the results in their order.
-func atOnce[T, R any](items []T, f func(T) R) []R {
+// AtOnce calls f for all items at the same time, and returns the results in their order.
+func AtOnce[T, R any](items []T, f func(T) R) []R {
 	results := make([]R, len(items))
 	var all sync.WaitGroup
 	for i, item := range items {

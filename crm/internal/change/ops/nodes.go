@@ -13,7 +13,7 @@ import (
 
 // Node changes what operators want of a node, or of several that are separated by commas.
 func (r *Request) Node(nodes, verb string, req apitypes.NodeRequest) (*apitypes.Change, error) {
-	if err := nodeFields.check(verb, req); err != nil {
+	if err := nodeFields.Check(verb, req); err != nil {
 		return nil, err
 	}
 	if slices.Contains(strings.Split(nodes, ","), "") {
@@ -31,7 +31,7 @@ func (r *Request) Node(nodes, verb string, req apitypes.NodeRequest) (*apitypes.
 	}
 	leave := func(verb guard.Verbs, setting state.SetNode) (*apitypes.Change, error) {
 		if !r.DryRun { // the sentence depends on the state
-			if err := r.catchUp(r.Ctx); err != nil {
+			if err := r.CatchUp(r.Ctx); err != nil {
 				return nil, err
 			}
 		}

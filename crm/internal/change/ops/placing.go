@@ -25,7 +25,7 @@ const moveLimit = time.Hour
 
 // move brings a resource to another node, once. Of a promotable clone the promoted role moves.
 func (r *Request) move(name string, req apitypes.ResourceRequest) (*apitypes.Change, error) {
-	st, w := r.Backend.State(), r.world()
+	st, w := r.Backend.State(), r.World()
 	clone := lookup.CloneOf(st.Config.Policy, name)
 	name = cmp.Or(clone, name) // the instances of a clone have no places of their own
 	d, err := r.Backend.Decision(w.Now)
@@ -87,7 +87,7 @@ func (r *Request) rule(name, verb string, req apitypes.ResourceRequest) (*apityp
 	ch := OfResource(guard.Ban, name, req, name+" may not run on "+req.Node, state.Command{AddRule: m})
 	if verb == "prefer" {
 		ch.Verb, ch.Text, m.Score = guard.Prefer, name+" prefers "+req.Node, cmp.Or(req.Score, strconv.Itoa(defaultPreference))
-		if req.Score == "" && !req.Force && fitPreference(r.world(), st, m) {
+		if req.Score == "" && !req.Force && fitPreference(r.World(), st, m) {
 			ch.Text += " with the score " + m.Score + ", which still lets the resource move if a health test fails"
 		}
 	}
@@ -129,7 +129,7 @@ func fitPreference(w preview.World, st *state.State, m *state.ManualRule) bool {
 func (r *Request) clear(name string, req apitypes.ResourceRequest) (*apitypes.Change, error) {
 	node := req.Node
 	if !r.DryRun {
-		if err := r.catchUp(r.Ctx); err != nil {
+		if err := r.CatchUp(r.Ctx); err != nil {
 			return nil, err
 		}
 	}

@@ -20,7 +20,7 @@ import (
 
 // Resource changes what operators want of a resource. The name "-" with the verb cleanup stands for all resources.
 func (r *Request) Resource(name, verb string, req apitypes.ResourceRequest) (*apitypes.Change, error) {
-	if err := resourceFields.check(verb, req); err != nil {
+	if err := resourceFields.Check(verb, req); err != nil {
 		return nil, err
 	}
 	if verb == "cleanup" {
@@ -44,7 +44,7 @@ func (r *Request) Resource(name, verb string, req apitypes.ResourceRequest) (*ap
 	}
 	switch verb {
 	case "start":
-		role := override(c, rsc, "target-role", "Started", func(v string) bool { return strings.EqualFold(v, "Started") })
+		role := Override(c, rsc, "target-role", "Started", func(v string) bool { return strings.EqualFold(v, "Started") })
 		answer, err := set(guard.Start, "will run", "", state.SetResource{TargetRole: role})
 		if err == nil {
 			answer.StillStopped = health.StoppedAround(r.Backend.State(), rsc)
@@ -62,7 +62,7 @@ func (r *Request) Resource(name, verb string, req apitypes.ResourceRequest) (*ap
 		}
 		return set(guard.Hold, "goes to maintenance", name+" is in maintenance already"+nothingChanges, state.SetResource{Maintenance: new("true")})
 	case "manage":
-		return set(guard.Manage, "is managed", "", state.SetResource{Managed: override(c, rsc, "is-managed", "true", policy.IsTrue)})
+		return set(guard.Manage, "is managed", "", state.SetResource{Managed: Override(c, rsc, "is-managed", "true", policy.IsTrue)})
 	case "unmanage":
 		return set(guard.Hold, "is not managed", "", state.SetResource{Managed: new("false")})
 	case "restart":
@@ -85,8 +85,8 @@ func OfResource(verb guard.Verbs, name string, req apitypes.ResourceRequest, tex
 	return ch
 }
 
-// override is the setting that gives a resource's meta-attribute a value. It is empty if the configuration says nothing else.
-func override(c *policy.Config, r *policy.Resource, name, value string, agrees func(string) bool) *string {
+// Override is the setting that gives a resource's meta-attribute a value. It is empty if the configuration says nothing else.
+func Override(c *policy.Config, r *policy.Resource, name, value string, agrees func(string) bool) *string {
 	for _, set := range metaAround(c, r) {
 		if slices.ContainsFunc(set.Pairs, func(p policy.Pair) bool { return p.Name == name && !agrees(p.Value) }) {
 			return &value
@@ -158,8 +158,8 @@ func (r *Request) restart(name string, req apitypes.ResourceRequest) (*apitypes.
 	return r.Submit(ch)
 }
 
-// stopLimit bounds how long stopAndStart waits for the resource to stop.
-const stopLimit = 30 * time.Minute
+// StopLimit bounds how long stopAndStart waits for the resource to stop.
+const StopLimit = 30 * time.Minute
 
 // stopAndStart is restart while members with an older program do not know that command: it
 // keeps the resource stopped, waits until it and what depends on it have stopped, and gives
@@ -168,16 +168,16 @@ const stopLimit = 30 * time.Minute
 func (r *Request) stopAndStart(name string) (*apitypes.Change, error) {
 	stopped, before := "Stopped", r.Backend.State().Settings.Resources[name].TargetRole
 	stop := state.Command{By: r.By, SetResource: &state.SetResource{Resource: name, TargetRole: &stopped}}
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(r.Ctx), stopLimit)
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(r.Ctx), StopLimit)
 	defer cancel()
-	first, err := r.propose(ctx, stop, nil, name, name+" is stopping for a restart")
+	first, err := r.Propose(ctx, stop, nil, name, name+" is stopping for a restart")
 	if err != nil {
 		return nil, err
 	}
-	stoppedAll := r.awaitStop(ctx, first.Index, name)
+	stoppedAll := r.AwaitStop(ctx, first.Index, name)
 	again := state.Command{By: stop.By, SetResource: &state.SetResource{Resource: name, TargetRole: &before}}
 	markOnce(r.Ctx, &again, name, name+" restarts")
-	second, err := r.propose(context.WithoutCancel(ctx), again, nil, name, name+" starts again")
+	second, err := r.Propose(context.WithoutCancel(ctx), again, nil, name, name+" starts again")
 	if err != nil {
 		return nil, apitypes.Errorf(apitypes.AsError(err).Kind, "%s was stopped, but could not be started again: %v; run 'crm resource start %s'", name, err, name)
 	}
@@ -188,8 +188,8 @@ func (r *Request) stopAndStart(name string) (*apitypes.Change, error) {
 	return second, nil
 }
 
-// awaitStop says whether the resource has stopped everywhere.
-func (s *Service) awaitStop(ctx context.Context, index uint64, name string) bool {
+// AwaitStop says whether the resource has stopped everywhere.
+func (s *Service) AwaitStop(ctx context.Context, index uint64, name string) bool {
 	ok := false
 	s.Wait(ctx, index, name, func(e apitypes.Event) error {
 		ok = ok || e.Final != nil && e.Final.Result != apitypes.StillWorking
@@ -201,7 +201,7 @@ func (s *Service) awaitStop(ctx context.Context, index uint64, name string) bool
 // The verbs on a resource share one type of body, and so do those on a node. A field that a verb
 // ignored would widen the request: "stop" with a node would stop all instances of a clone.
 var (
-	resourceFields = verbFields{
+	resourceFields = VerbFields{
 		"start": nil, "stop": nil, "promote": nil, "demote": nil, "manage": nil, "unmanage": nil,
 		"maintenance": {"off"},
 		"restart":     {"node", "rolling"},
@@ -211,7 +211,7 @@ var (
 		"clear":       {"node"},
 		"cleanup":     {"node", "operation", "forget"},
 	}
-	nodeFields = verbFields{
+	nodeFields = VerbFields{
 		"maintenance": nil, "ready": nil, "online": nil,
 		"standby":     {"until-reboot"},
 		"fence":       {"reason", "off", "accept-halt"},
@@ -219,12 +219,12 @@ var (
 	}
 )
 
-// verbFields are the fields of the body that each verb reads. All take "force", since any rule may judge them.
-type verbFields map[string][]string
+// VerbFields are the fields of the body that each verb reads. All take "force", since any rule may judge them.
+type VerbFields map[string][]string
 
-// check refuses a field that the verb would ignore. An empty one asks for nothing and passes, as
+// Check refuses a field that the verb would ignore. An empty one asks for nothing and passes, as
 // generated clients send those. An unknown verb is left to the handler.
-func (f verbFields) check(verb string, req any) error {
+func (f VerbFields) Check(verb string, req any) error {
 	taken, known := f[verb]
 	if !known {
 		return nil
@@ -245,6 +245,6 @@ func (f verbFields) check(verb string, req any) error {
 	return nil
 }
 
-func (f verbFields) verbsWith(field string) []string {
+func (f VerbFields) verbsWith(field string) []string {
 	return slices.DeleteFunc(mapkeys.Sorted(f), func(verb string) bool { return !slices.Contains(f[verb], field) })
 }

@@ -52,10 +52,10 @@ func (r *Request) StartRoll(q apitypes.RollRequest) (*apitypes.RollStatus, error
 	if err != nil {
 		return nil, err
 	}
-	if err := r.catchUp(r.Ctx); err != nil {
+	if err := r.CatchUp(r.Ctx); err != nil {
 		return nil, err
 	}
-	st, w := r.Backend.State(), r.world()
+	st, w := r.Backend.State(), r.World()
 	nodes, err := groups.Resolve(cmp.Or(q.On, "@all"), st, w.Cluster)
 	if err != nil {
 		return nil, err

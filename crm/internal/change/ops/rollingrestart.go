@@ -40,7 +40,7 @@ func (r *Request) restartRolling(name string, req apitypes.ResourceRequest) (*ap
 		}
 		return nil, apitypes.Errorf(apitypes.NotApplicable, "%s runs on only one node, so a rolling restart cannot keep it available: restart it without --rolling", name)
 	}
-	turns := roller.PlanRestart(st, r.world(), start.Spec)
+	turns := roller.PlanRestart(st, r.World(), start.Spec)
 	plan := &apitypes.Plan{Index: st.Index, Base: st.Config.Version, Turns: plannedTurns(turns)}
 	for _, t := range turns {
 		if len(t.Handover) > 0 {

@@ -13,7 +13,7 @@ import (
 
 // Rollout reports the progress of rollouts and rolling restarts.
 func (r *Request) Rollout() (*apitypes.Rollout, error) {
-	st, w := r.Backend.State(), r.world()
+	st, w := r.Backend.State(), r.World()
 	out := &apitypes.Rollout{Latest: rollview.OfServices(st, w.Now), Failures: st.RolloutFailures()}
 	if st.ServiceRoll.Open() {
 		if !w.Cluster.Quorum {
@@ -38,7 +38,7 @@ func (r *Request) awaitRepair(path string) error {
 	}
 	ctx, cancel := context.WithTimeout(r.Ctx, repairLimit)
 	defer cancel()
-	for err := r.catchUp(ctx); err == nil; err = ctx.Err() {
+	for err := r.CatchUp(ctx); err == nil; err = ctx.Err() {
 		changed := r.Backend.Changed()
 		if now, _ := r.Rollout(); !now.Due && (now.Latest == nil || now.Latest.State != apitypes.RollRunning) {
 			break

@@ -128,7 +128,7 @@ func (r *Request) carrySecret(name string, value []byte, text string) (*apitypes
 }
 
 func (r *Request) offer(id string, value []byte) error {
-	if err := r.catchUp(r.Ctx); err != nil || id == "" { // without a majority no node gets the value
+	if err := r.CatchUp(r.Ctx); err != nil || id == "" { // without a majority no node gets the value
 		return err
 	}
 	st, holders := r.Backend.State(), 0

@@ -81,15 +81,15 @@ type Request struct {
 	rehearsal *rehearsal // it is advice that is tried out
 }
 
-// catchUp waits until this node has all that was acknowledged anywhere.
-func (s *Service) catchUp(ctx context.Context) error {
+// CatchUp waits until this node has all that was acknowledged anywhere.
+func (s *Service) CatchUp(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, changeLimit)
 	defer cancel()
 	return s.Backend.Sync(ctx)
 }
 
-// world returns the inputs of a preview other than the state.
-func (s *Service) world() preview.World {
+// World returns the inputs of a preview other than the state.
+func (s *Service) World() preview.World {
 	w := preview.World{Cluster: s.Backend.Cluster(), Now: time.Now()}
 	if locks := backend.ServicesOf(s.Backend).Locks; locks != nil {
 		w.Locks = locks.HeldOn

@@ -54,7 +54,7 @@ func (r *Request) Submit(ch Change) (*apitypes.Change, error) {
 		// Invariant: "nothing changes" is said only of a state that has all that was acknowledged before the request
 		// came. A node that lags would otherwise drop a request that undoes somebody else's.
 		if !r.DryRun && ch.Commands[0].AsksForState() {
-			if err := r.catchUp(r.Ctx); err != nil {
+			if err := r.CatchUp(r.Ctx); err != nil {
 				return nil, err
 			}
 		}
@@ -113,7 +113,7 @@ func (r *Request) submitOn(from *state.State, ch Change) (*apitypes.Change, erro
 
 // judge previews a change on a state, and returns an error if the state or a rule refuses it.
 func (r *Request) judge(from *state.State, ch Change, answers *inquiry.Answers) (*preview.Preview, guard.Verdict, error) {
-	p := &preview.Preview{World: r.world(), From: from}
+	p := &preview.Preview{World: r.World(), From: from}
 	if !r.DryRun && !guard.Judges(rules.All, ch.Verb) {
 		return p, nil, nil // the log judges it, which may know more than this node
 	}
@@ -207,7 +207,7 @@ func (r *Request) carry(judgedOn *state.State, ch Change, foreseen *follow.Reach
 			if i == len(ch.Commands)-1 { // so that a repetition finishes a request that broke off
 				markOnce(r.Ctx, &cmd, ch.Object, ch.Text)
 			}
-			if answer, err = r.propose(r.Ctx, cmd, foreseen, ch.Object, ch.Text); err != nil {
+			if answer, err = r.Propose(r.Ctx, cmd, foreseen, ch.Object, ch.Text); err != nil {
 				break
 			}
 		}
@@ -219,8 +219,8 @@ func (r *Request) carry(judgedOn *state.State, ch Change, foreseen *follow.Reach
 	return propose()
 }
 
-// propose waits until a command is in the log and applied here.
-func (s *Service) propose(ctx context.Context, cmd state.Command, foreseen *follow.Reach, object, text string) (*apitypes.Change, error) {
+// Propose waits until a command is in the log and applied here.
+func (s *Service) Propose(ctx context.Context, cmd state.Command, foreseen *follow.Reach, object, text string) (*apitypes.Change, error) {
 	select {
 	case s.changing <- struct{}{}:
 		defer func() { <-s.changing }()
@@ -258,7 +258,7 @@ func (s *Service) UnlessDone(ctx context.Context, mark state.Once, act func(cont
 	}
 	var err error
 	if !done() { // what this node has applied is certain even without quorum
-		err = s.catchUp(ctx)
+		err = s.CatchUp(ctx)
 	}
 	if err == nil && !done() {
 		if err = act(context.WithValue(ctx, onceKey{}, mark)); err == nil {

@@ -15,7 +15,7 @@ import (
 // Tickets lists the tickets. Without quorum it answers with what this node knows.
 func (r *Request) Tickets() ([]apitypes.Ticket, error) {
 	st, fresh := backend.Fresh(r.Ctx, r.Backend)
-	d, err := r.world().Decide(st)
+	d, err := r.World().Decide(st)
 	if err != nil {
 		return nil, err
 	}

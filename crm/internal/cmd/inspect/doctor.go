@@ -18,6 +18,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/finding"
 	"github.com/holdfast-ha/holdfast/crm/internal/language/lint"
 	"github.com/holdfast-ha/holdfast/crm/internal/observe/health"
+	"github.com/holdfast-ha/holdfast/crm/internal/service/db/dbhealth"
 	"github.com/holdfast-ha/holdfast/internal/lists"
 )
 
@@ -91,7 +92,7 @@ func doctorText(wrong, notes finding.List) (text string) {
 }
 
 // unsafeCodes are the findings of the status by which a failover would not happen, or would do harm.
-var unsafeCodes = append(lint.StandingCodes(), lint.FencingDisabled, lint.MajorityIgnored, health.Unfenceable, health.WatchdogNotArmed, health.DeviceWrong, health.NoTakeover, health.NetworkMissing, fault.CredentialExpiring)
+var unsafeCodes = append(lint.StandingCodes(), lint.FencingDisabled, lint.MajorityIgnored, health.Unfenceable, health.WatchdogNotArmed, health.DeviceWrong, dbhealth.NoTakeover, health.NetworkMissing, fault.CredentialExpiring)
 
 // faults makes findings of sentences that come without a code.
 func faults(code finding.Code, texts ...string) (out finding.List) {
@@ -186,7 +187,7 @@ func unsafeIn(st *api.Status) finding.List {
 	if found := statusFindings(st); len(found) > 0 {
 		return found.Of(unsafeCodes...)
 	}
-	found := faults(health.NoTakeover, st.NoTakeover...)
+	found := faults(dbhealth.NoTakeover, st.NoTakeover...)
 	if !st.Options.Fencing {
 		return append(found, faults(lint.FencingDisabled, "fencing is switched off")...)
 	}

@@ -10,6 +10,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/console"
 	"github.com/holdfast-ha/holdfast/crm/internal/fleet/rollview"
+	"github.com/holdfast-ha/holdfast/crm/internal/service/db/dbcmd"
 	"github.com/holdfast-ha/holdfast/crm/render"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/internal/lists"
@@ -51,7 +52,7 @@ func ticketLines(st *api.Status) (lines []string) {
 func statusText(st *api.Status, v *statusView, color bool) (string, error) {
 	var b strings.Builder
 	view := st.View()
-	view.Addresses = addressesOf(st.Resources, map[string]string{})
+	view.Addresses = dbcmd.AddressesOf(st.Resources, map[string]string{})
 	if !v.has("fencing") && len(view.Fencing) > 3 {
 		view.Fencing = view.Fencing[:3]
 	}
@@ -67,7 +68,7 @@ func statusText(st *api.Status, v *statusView, color bool) (string, error) {
 	}
 	s := &sections{out: &b, headers: !v.words["noheaders"]}
 	s.list("Left to Clean Up", cleanupLines(st))
-	s.list("Replication", replicationLines(st))
+	s.list("Replication", dbcmd.ReplicationLines(st))
 	s.list("Tickets", ticketLines(st))
 	s.list("Sites", SiteLines(st.Sites))
 	s.list("Jobs", jobLines(st))

@@ -12,6 +12,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/finding"
 	"github.com/holdfast-ha/holdfast/crm/internal/lookup"
 	"github.com/holdfast-ha/holdfast/crm/internal/observe/health"
+	"github.com/holdfast-ha/holdfast/crm/internal/service/db/dbhealth"
 	"github.com/holdfast-ha/holdfast/crm/internal/service/lb"
 	"github.com/holdfast-ha/holdfast/crm/internal/service/lb/lbhealth"
 	"github.com/holdfast-ha/holdfast/crm/state"
@@ -81,7 +82,7 @@ func Resource(st *state.State, c apitypes.Cluster, d *decide.Decision, rsc *poli
 	heedUnfit(out, st, now)
 	tellUnreached(x, st, rsc.ID)
 	tellAvoided(x, d, node)
-	tellReplication(x, st, c.Quorum, d, parts)
+	dbhealth.TellReplication(x, st, c.Quorum, d, parts)
 	return out, nil
 }
 

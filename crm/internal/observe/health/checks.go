@@ -10,6 +10,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/fault"
 	"github.com/holdfast-ha/holdfast/crm/internal/finding"
 	"github.com/holdfast-ha/holdfast/crm/internal/observe/health/report"
+	"github.com/holdfast-ha/holdfast/crm/internal/service/db/dbhealth"
 	"github.com/holdfast-ha/holdfast/crm/internal/service/lb/lbhealth"
 	"github.com/holdfast-ha/holdfast/crm/state"
 )
@@ -24,7 +25,7 @@ var checks = []func(*report.Builder){
 	fencingUnderWay,
 	lostStorage,
 	mirrors,
-	differingData,
+	dbhealth.DifferingData,
 	failingPromotions,
 	crashLoops,
 	lbhealth.UnservedAddresses,
@@ -55,7 +56,7 @@ var checks = []func(*report.Builder){
 	flapping,
 	fencedAndRunning,
 	fenceTrials, // after the two above that mark nodes as unprotected
-	replication,
+	dbhealth.Replication,
 	sites,
 	notBackFromFencing,
 	ownFaults,
@@ -112,7 +113,7 @@ var shownElsewhere = []finding.Code{
 
 // publish fills the fields of a status that tell of findings. A note is among the warnings, and does not change the health.
 func publish(found finding.List, st *apitypes.Status) {
-	st.Unprotected, st.NoTakeover = found.Of(Unfenceable, WatchdogNotArmed).Texts(), found.Of(NoTakeover).Texts()
+	st.Unprotected, st.NoTakeover = found.Of(Unfenceable, WatchdogNotArmed).Texts(), found.Of(dbhealth.NoTakeover).Texts()
 	if found.Has(NodeRefused) { // the rest is about a cluster that goes on without this node
 		found = found.Of(NodeRefused)
 	}

@@ -5,6 +5,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/crm/internal/finding"
 	"github.com/holdfast-ha/holdfast/crm/internal/observe/health/report"
+	"github.com/holdfast-ha/holdfast/crm/internal/service/db/dbhealth"
 )
 
 // NoFailover is the code of a resource that would not survive the loss of a node.
@@ -18,7 +19,7 @@ var lossCodes = []finding.Explanation{
 func losses(b *report.Builder) {
 	for _, l := range b.Outlook.Losses {
 		told := func(f finding.Finding) bool {
-			return f.Resource == l.Resource && (f.Code == NoTakeover || f.Code == MirrorDegraded || f.Level == finding.Critical)
+			return f.Resource == l.Resource && (f.Code == dbhealth.NoTakeover || f.Code == MirrorDegraded || f.Level == finding.Critical)
 		}
 		if b.Cluster.Quorum && len(b.Placed[l.Resource]) > 0 && !slices.ContainsFunc(b.Found, told) {
 			b.Warn(NoFailover, "%s", joinCause(l.Resource+" would not recover from the loss of "+l.Node, l.Why)).About(l.Resource, l.Node).WithFix("crm plan --if node-fail=" + l.Node)

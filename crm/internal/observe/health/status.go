@@ -13,6 +13,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/lookup"
 	"github.com/holdfast-ha/holdfast/crm/internal/node/backend"
 	"github.com/holdfast-ha/holdfast/crm/internal/observe/health/report"
+	"github.com/holdfast-ha/holdfast/crm/internal/service/db/dbhealth"
 	"github.com/holdfast-ha/holdfast/crm/internal/service/lb/lbhealth"
 	"github.com/holdfast-ha/holdfast/crm/render"
 	"github.com/holdfast-ha/holdfast/crm/state"
@@ -55,7 +56,7 @@ func (r *Reporter) Status(node backend.Backend, now time.Time) *apitypes.Status 
 	}
 	describe(b)
 	describeStore(b, node)
-	listDatabases(b, node)
+	dbhealth.Describe(b, node)
 	b.Out.Tickets = Tickets(b.State, b.Decision)
 	describeSites(b, node)
 	b.Out.Jobs = jobview.List(b.State, now)

@@ -1,4 +1,4 @@
-package daemon
+package dbservice
 
 import (
 	"context"
@@ -8,21 +8,21 @@ import (
 	"github.com/holdfast-ha/holdfast/internal/datagate"
 )
 
-// drbdRecord is the name under which members read each other's [restore.Record]. No resource can have this name.
-const drbdRecord = "@drbd"
+// DRBDRecord is the name under which members read each other's [restore.Record]. No resource can have this name.
+const DRBDRecord = "@drbd"
 
 // ReadDatabase asks a member, which may be this node.
-func (s *lagService) ReadDatabase(ctx context.Context, node, resource string, req apitypes.ReadingRequest) (*datagate.Reading, error) {
+func (s *Service) ReadDatabase(ctx context.Context, node, resource string, req apitypes.ReadingRequest) (*datagate.Reading, error) {
 	if node != s.Name {
-		client, err := s.peer(node)
+		client, err := s.Peer(node)
 		if err != nil {
 			return nil, err
 		}
 		defer client.Close()
 		return client.ReadDatabase(ctx, resource, req)
 	}
-	if resource == drbdRecord {
-		text, err := json.Marshal(s.restored.Record())
+	if resource == DRBDRecord {
+		text, err := json.Marshal(s.Restored.Record())
 		return &datagate.Reading{Lineage: string(text)}, err
 	}
 	agent := s.agentOf(resource)
@@ -40,7 +40,7 @@ func (s *lagService) ReadDatabase(ctx context.Context, node, resource string, re
 }
 
 // Covers reports whether reading a of a database includes every write of reading b.
-func (s *lagService) Covers(resource string, a, b datagate.Reading) bool {
+func (s *Service) Covers(resource string, a, b datagate.Reading) bool {
 	agent := s.agentOf(resource)
 	return agent != nil && a.Position != "" && b.Position != "" && agent.Covers(a, b)
 }

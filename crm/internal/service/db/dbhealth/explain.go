@@ -1,4 +1,4 @@
-package explain
+package dbhealth
 
 import (
 	"slices"
@@ -10,8 +10,8 @@ import (
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
-// tellReplication says what the promotion scores of a built-in database agent stand for. The engine sees only numbers.
-func tellReplication(x *policy.Explanation, st *state.State, quorum bool, d *decide.Decision, parts map[string]bool) {
+// TellReplication says what the promotion scores of a built-in database agent stand for. The engine sees only numbers.
+func TellReplication(x *policy.Explanation, st *state.State, quorum bool, d *decide.Decision, parts map[string]bool) {
 	state.EachResource(d.Input.Config, func(c *policy.Resource) {
 		if !parts[c.ID] || !db.KeepsRecord(c) {
 			return

@@ -1,13 +1,14 @@
-package ops
+package dbops
 
 import (
 	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
+	"github.com/holdfast-ha/holdfast/crm/internal/change/ops"
 	"github.com/holdfast-ha/holdfast/crm/internal/node/backend"
 	"github.com/holdfast-ha/holdfast/crm/state"
 )
 
 // Lags answers another member about the replicas of a primary that runs here. Any other resource has none.
-func (r *Request) Lags(name string) (apitypes.Lags, error) {
+func Lags(r *ops.Request, name string) (apitypes.Lags, error) {
 	if st := r.Backend.State(); state.FindResource(st.Config.Policy, name) == nil {
 		return nil, backend.NoResource(st, name)
 	}

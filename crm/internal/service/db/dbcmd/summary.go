@@ -1,4 +1,4 @@
-package inspect
+package dbcmd
 
 import (
 	"cmp"
@@ -13,8 +13,8 @@ import (
 	"github.com/holdfast-ha/holdfast/internal/plain"
 )
 
-// replicationLines has an item for each database that runs: a headline, and a table of its instances.
-func replicationLines(st *api.Status) (out []string) {
+// ReplicationLines has an item for each database that runs: a headline, and a table of its instances.
+func ReplicationLines(st *api.Status) (out []string) {
 	if len(st.Databases) == 0 { // an older daemon has only the headlines
 		return lists.Strings(st.Replication)
 	}
@@ -80,13 +80,13 @@ func instanceTable(instances []apitypes.Instance) string {
 	return out.String()
 }
 
-// addressesOf collects the addresses of resources by their names.
-func addressesOf(list []api.Resource, into map[string]string) map[string]string {
+// AddressesOf collects the addresses of resources by their names.
+func AddressesOf(list []api.Resource, into map[string]string) map[string]string {
 	for _, r := range list {
 		if r.Address != "" {
 			into[r.ID] = r.Address
 		}
-		addressesOf(r.Children, into)
+		AddressesOf(r.Children, into)
 	}
 	return into
 }

@@ -1,4 +1,4 @@
-package health
+package dbhealth
 
 import (
 	"fmt"
@@ -26,7 +26,7 @@ const (
 	PrimaryChosen finding.Code = "primary-chosen"
 )
 
-var databaseCodes = []finding.Explanation{
+var Codes = []finding.Explanation{
 	{Code: NoTakeover, Meaning: "No replica of a database is known to have all commits, so none is promoted if the primary is lost.", Remedy: "Fix the problem that the message reports for each replica. A replica that has just started needs a few seconds. If a standby site has newer data, run 'crm site takeover' there. Otherwise, if the last primary never comes back, run 'crm db promote NODE --accept-loss'."},
 	{Code: DataDiffers, Meaning: "A node has writes that its primary lacks, and no failover of this cluster explains them. Its data was not overwritten, and it cannot take over.", Remedy: "Compare the nodes with 'crm db status'. To use the primary's data, run 'crm db rebuild NODE'. To use the node's data, run 'crm db promote NODE --accept-loss'."},
 	{Code: CannotKeep, Meaning: "A node has writes that must be set aside before it can follow the primary, and that has failed. Its data was not overwritten.", Remedy: "Free disk space, or replace the directory DATA.discarded with a symbolic link to a larger file system. The agent then continues."},
@@ -35,9 +35,9 @@ var databaseCodes = []finding.Explanation{
 	{Code: db.OtherSiteNewer, Meaning: "The other site has newer data than every server at this site.", Remedy: "Run 'crm site takeover' at the other site."},
 }
 
-// listDatabases describes every instance of each replicated database. Only the primary of the record is
+// Describe describes every instance of each replicated database. Only the primary of the record is
 // believed about lags: another one that still runs has been replaced.
-func listDatabases(b *report.Builder, node backend.Backend) {
+func Describe(b *report.Builder, node backend.Backend) {
 	state.EachResource(b.Config, func(c *policy.Resource) {
 		if !db.Replicated(c) || !lookup.Promotable(b.Config, c.ID) {
 			return
@@ -55,8 +55,8 @@ func listDatabases(b *report.Builder, node backend.Backend) {
 	})
 }
 
-// differingData finds the nodes whose data is waiting for an operator's decision, and decisions that are not yet carried out.
-func differingData(b *report.Builder) {
+// DifferingData finds the nodes whose data is waiting for an operator's decision, and decisions that are not yet carried out.
+func DifferingData(b *report.Builder) {
 	for _, c := range db.WithRecords(b.Config) {
 		for _, node := range mapkeys.Sorted(b.State.Nodes) {
 			if held, is := db.HeldOn(b.State, c.ID, node); is && !slices.Contains(lookup.PromotedNodes(b.Placed[c.ID]), node) {
@@ -72,8 +72,8 @@ func differingData(b *report.Builder) {
 	}
 }
 
-// replication lists the databases that have a promoted instance, and finds those where no replica may take over.
-func replication(b *report.Builder) {
+// Replication lists the databases that have a promoted instance, and finds those where no replica may take over.
+func Replication(b *report.Builder) {
 	state.EachResource(b.Config, func(c *policy.Resource) {
 		if !db.KeepsRecord(c) || b.State.FollowsSite(c.ID) {
 			return

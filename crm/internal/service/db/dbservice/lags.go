@@ -1,4 +1,4 @@
-package daemon
+package dbservice
 
 import (
 	"context"
@@ -34,27 +34,27 @@ type Agent interface {
 	Lags(resource string) map[string]postgres.Lag
 }
 
-// lagService tracks the lag of database replicas, and reads the positions of servers for 'crm db'.
-type lagService struct {
+// Service tracks the lag of database replicas, and reads the positions of servers for 'crm db'.
+type Service struct {
 	local.Node
-	agents   map[string]Agent // by type
-	restored *restore.Guard   // of DRBD volumes
-	peer     local.PeerFunc
+	Agents   map[string]Agent // by type
+	Restored *restore.Guard   // of DRBD volumes
+	Peer     local.PeerFunc
 
 	lags sync.Map // heardLags by lagSource
 }
 
 // agentOf returns the agent of a built-in database, or nil.
-func (s *lagService) agentOf(resource string) Agent {
+func (s *Service) agentOf(resource string) Agent {
 	c := state.FindResource(s.Machine.State().Config.Policy, resource)
 	if !db.KeepsRecord(c) {
 		return nil
 	}
-	return s.agents[c.Type]
+	return s.Agents[c.Type]
 }
 
 // Lags are those of a database's replicas, as the primary on a node has lately measured them.
-func (s *lagService) Lags(resource, primary string) apitypes.Lags {
+func (s *Service) Lags(resource, primary string) apitypes.Lags {
 	if primary == s.Name {
 		return s.ownLags(resource)
 	}
@@ -64,7 +64,7 @@ func (s *lagService) Lags(resource, primary string) apitypes.Lags {
 	return nil
 }
 
-func (s *lagService) ownLags(resource string) apitypes.Lags {
+func (s *Service) ownLags(resource string) apitypes.Lags {
 	agent := s.agentOf(resource)
 	if agent == nil {
 		return nil
@@ -76,8 +76,8 @@ func (s *lagService) ownLags(resource string) apitypes.Lags {
 	return lags
 }
 
-// run keeps one asker for each database whose primary is on another member. Without one it sets no timer.
-func (s *lagService) run(ctx context.Context) {
+// Run keeps one asker for each database whose primary is on another member. Without one it sets no timer.
+func (s *Service) Run(ctx context.Context) {
 	var (
 		askers    sync.WaitGroup
 		stops     = map[lagSource]context.CancelFunc{}
@@ -120,7 +120,7 @@ func (s *lagService) run(ctx context.Context) {
 
 // askLags asks once a second over one connection. In a large cluster it asks less often, so that a primary's
 // daemon answers ten questions a second at most.
-func (s *lagService) askLags(ctx context.Context, from lagSource) {
+func (s *Service) askLags(ctx context.Context, from lagSource) {
 	var client *api.Client
 	defer func() {
 		if s.lags.Delete(from); client != nil {
@@ -130,7 +130,7 @@ func (s *lagService) askLags(ctx context.Context, from lagSource) {
 	for {
 		period := max(time.Second, time.Duration(len(s.View().Members))*time.Second/10)
 		if client == nil {
-			client, _ = s.peer(from.node) // the next round tries again
+			client, _ = s.Peer(from.node) // the next round tries again
 		}
 		if client != nil {
 			limited, cancel := context.WithTimeout(ctx, 2*period)

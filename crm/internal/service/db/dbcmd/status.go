@@ -1,5 +1,4 @@
-// Package database implements 'crm db', which shows and repairs the data of replicated databases.
-package database
+package dbcmd
 
 import (
 	"cmp"

@@ -1,4 +1,4 @@
-package health
+package dbhealth
 
 import (
 	"strings"
@@ -34,7 +34,7 @@ func TestStatusSaysWhyNoReplicaMayTakeOver(t *testing.T) {
 		}
 		b.State.Config.Policy = &policy.Config{Resources: []policy.Resource{c}}
 		b.Config = b.State.Config.Policy
-		replication(b)
+		Replication(b)
 		if got := strings.Join(b.Found.Texts(), "\n"); !strings.Contains(got, x.want) || x.want == "" && got != "" {
 			t.Errorf("%+v: %q", x, got)
 		}

@@ -1,4 +1,4 @@
-package ops
+package dbops
 
 import (
 	"context"
@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
+	"github.com/holdfast-ha/holdfast/crm/internal/change/ops"
 	"github.com/holdfast-ha/holdfast/crm/internal/node/backend"
 	"github.com/holdfast-ha/holdfast/crm/internal/service/db"
 	"github.com/holdfast-ha/holdfast/crm/state"
@@ -25,11 +26,11 @@ type surveyed struct {
 }
 
 // Databases describes the databases of the built-in agents, with positions that their servers report now.
-func (r *Request) Databases(status *apitypes.Status) []apitypes.Database {
-	return atOnce(r.builtInDatabases(status), func(d apitypes.Database) apitypes.Database { return r.surveyDatabase(d).Database })
+func Databases(r *ops.Request, status *apitypes.Status) []apitypes.Database {
+	return ops.AtOnce(builtInDatabases(r, status), func(d apitypes.Database) apitypes.Database { return surveyDatabase(r, d).Database })
 }
 
-func (r *Request) builtInDatabases(status *apitypes.Status) []apitypes.Database {
+func builtInDatabases(r *ops.Request, status *apitypes.Status) []apitypes.Database {
 	config := r.Backend.State().Config.Policy
 	return lists.Filter(status.Databases, func(d apitypes.Database) bool {
 		return db.KeepsRecord(state.FindResource(config, d.Resource))
@@ -37,11 +38,11 @@ func (r *Request) builtInDatabases(status *apitypes.Status) []apitypes.Database 
 }
 
 // ReadDatabase answers another member's question about this node's data.
-func (r *Request) ReadDatabase(name string, req apitypes.ReadingRequest) (*datagate.Reading, error) {
-	return r.readOn(r.Backend.Self(), name, req)
+func ReadDatabase(r *ops.Request, name string, req apitypes.ReadingRequest) (*datagate.Reading, error) {
+	return readOn(r, r.Backend.Self(), name, req)
 }
 
-func (r *Request) readOn(node, name string, req apitypes.ReadingRequest) (*datagate.Reading, error) {
+func readOn(r *ops.Request, node, name string, req apitypes.ReadingRequest) (*datagate.Reading, error) {
 	service := backend.ServicesOf(r.Backend).Databases
 	if service == nil {
 		return nil, apitypes.Errorf(apitypes.NotApplicable, "this daemon cannot query database servers")
@@ -54,7 +55,7 @@ func (r *Request) readOn(node, name string, req apitypes.ReadingRequest) (*datag
 	return service.ReadDatabase(ctx, node, name, req)
 }
 
-func (r *Request) surveyDatabase(d apitypes.Database) surveyed {
+func surveyDatabase(r *ops.Request, d apitypes.Database) surveyed {
 	st, services := r.Backend.State(), backend.ServicesOf(r.Backend)
 	s := surveyed{Database: d}
 	s.Instances = slices.Clone(d.Instances)
@@ -64,14 +65,14 @@ func (r *Request) surveyDatabase(d apitypes.Database) surveyed {
 	ask := func(i apitypes.Instance) db.Copy {
 		c := db.Copy{Node: i.Node}
 		c.Held, _ = db.HeldOn(st, d.Resource, i.Node)
-		if reading, err := r.readOn(i.Node, d.Resource, apitypes.ReadingRequest{}); err != nil {
+		if reading, err := readOn(r, i.Node, d.Resource, apitypes.ReadingRequest{}); err != nil {
 			c.Error = err.Error()
 		} else {
 			c.Reading = *reading
 		}
 		return c
 	}
-	s.Copies = atOnce(s.Instances, ask)
+	s.Copies = ops.AtOnce(s.Instances, ask)
 	for n := range s.Instances {
 		i := &s.Instances[n]
 		if i.Role == apitypes.Primary && i.State != apitypes.InstanceUnknown {

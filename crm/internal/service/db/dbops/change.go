@@ -1,4 +1,4 @@
-package ops
+package dbops
 
 import (
 	"context"
@@ -10,6 +10,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
 	"github.com/holdfast-ha/holdfast/crm/internal/change/guard"
+	"github.com/holdfast-ha/holdfast/crm/internal/change/ops"
 	"github.com/holdfast-ha/holdfast/crm/internal/finding"
 	"github.com/holdfast-ha/holdfast/crm/internal/lookup"
 	"github.com/holdfast-ha/holdfast/crm/internal/node/backend"
@@ -25,20 +26,20 @@ import (
 // databaseFormat is the first log format whose releases have such agents.
 const databaseFormat = 11
 
-var databaseFields = verbFields{"rebuild": {"node"}, "promote": {"node", "accept-loss"}, "restore": {"node", "from"}}
+var databaseFields = ops.VerbFields{"rebuild": {"node"}, "promote": {"node", "accept-loss"}, "restore": {"node", "from"}}
 
 // ChangeDatabase rebuilds a replica, chooses the primary, or restores a backup.
-func (r *Request) ChangeDatabase(status func() *apitypes.Status, name, verb string, req apitypes.DatabaseRequest) (*apitypes.Change, error) {
+func ChangeDatabase(r *ops.Request, status func() *apitypes.Status, name, verb string, req apitypes.DatabaseRequest) (*apitypes.Change, error) {
 	if databaseFields[verb] == nil {
 		return nil, apitypes.Errorf(apitypes.NoSuch, "unknown action %q for a database", verb)
 	}
-	if err := databaseFields.check(verb, req); err != nil {
+	if err := databaseFields.Check(verb, req); err != nil {
 		return nil, err
 	}
-	if err := r.catchUp(r.Ctx); err != nil {
+	if err := r.CatchUp(r.Ctx); err != nil {
 		return nil, err
 	}
-	st, all := r.Backend.State(), r.builtInDatabases(status())
+	st, all := r.Backend.State(), builtInDatabases(r, status())
 	at := slices.IndexFunc(all, func(d apitypes.Database) bool { return d.Resource == name })
 	switch {
 	case at < 0:
@@ -48,18 +49,18 @@ func (r *Request) ChangeDatabase(status func() *apitypes.Status, name, verb stri
 	case r.Backend.Cluster().Format < databaseFormat:
 		return nil, notApplicable("'crm db %s' needs this release on all nodes: finish the upgrade first", verb)
 	}
-	s := r.surveyDatabase(all[at])
+	s := surveyDatabase(r, all[at])
 	if verb == "rebuild" {
-		return r.rebuild(st, s, req)
+		return rebuild(r, st, s, req)
 	}
-	return r.choosePrimary(st, s, verb, req)
+	return choosePrimary(r, st, s, verb, req)
 }
 
 func notApplicable(format string, args ...any) error {
 	return apitypes.Errorf(apitypes.NotApplicable, format, args...)
 }
 
-func (r *Request) rebuild(st *state.State, s surveyed, req apitypes.DatabaseRequest) (*apitypes.Change, error) {
+func rebuild(r *ops.Request, st *state.State, s surveyed, req apitypes.DatabaseRequest) (*apitypes.Change, error) {
 	name, source := s.Resource, s.primary
 	if st.FollowsSite(name) && s.sites != nil && s.sites.Error == "" {
 		source = "site " + s.sites.Other.Name
@@ -72,7 +73,7 @@ func (r *Request) rebuild(st *state.State, s surveyed, req apitypes.DatabaseRequ
 		return nil, notApplicable("%s is the primary of %s: only a replica can be rebuilt", req.Node, name)
 	}
 	cleanup := state.Command{Cleanup: &state.Cleanup{Resource: name, Node: req.Node, Look: true}}
-	if err := r.wouldRun(st, name, req.Node, cleanup); err != nil {
+	if err := wouldRun(r, st, name, req.Node, cleanup); err != nil {
 		return nil, err
 	}
 	verb := guard.Restart
@@ -81,10 +82,10 @@ func (r *Request) rebuild(st *state.State, s surveyed, req apitypes.DatabaseRequ
 	}) {
 		verb = guard.Cleanup // the rules for a restart require a running instance
 	}
-	ch := OfResource(verb, name, apitypes.ResourceRequest{Node: req.Node, Force: req.Force},
+	ch := ops.OfResource(verb, name, apitypes.ResourceRequest{Node: req.Node, Force: req.Force},
 		fmt.Sprintf("the data of %s on %s is set aside, and copied again from %s", name, req.Node, source),
 		askRebuild(name, req.Node, true), cleanup, state.Command{Restart: &state.Restart{Resource: name, Node: req.Node}})
-	ch.Carry = func(func() (*apitypes.Change, error)) (*apitypes.Change, error) { return r.carryRebuild(ch, req.Node) }
+	ch.Carry = func(func() (*apitypes.Change, error)) (*apitypes.Change, error) { return carryRebuild(r, ch, req.Node) }
 	answer, err := r.Submit(ch)
 	return s.withLosses(answer, s.Rebuild(req.Node, source)), err
 }
@@ -92,18 +93,18 @@ func (r *Request) rebuild(st *state.State, s surveyed, req apitypes.DatabaseRequ
 // carryRebuild proposes the request and the cleanup, and the restart only when their operations have ended. The result
 // of a probe, or of a start that began before the request, would erase the restart. The work continues if the client
 // goes away, because the request would otherwise stay until some later start.
-func (r *Request) carryRebuild(ch Change, node string) (answer *apitypes.Change, err error) {
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(r.Ctx), stopLimit)
+func carryRebuild(r *ops.Request, ch ops.Change, node string) (answer *apitypes.Change, err error) {
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(r.Ctx), ops.StopLimit)
 	defer cancel()
 	for _, cmd := range ch.Commands {
 		if cmd.By = r.By; cmd.Restart != nil {
-			r.awaitReprobe(ctx, cmd.Restart.Resource, node)
+			awaitReprobe(r, ctx, cmd.Restart.Resource, node)
 			r.Wait(ctx, answer.Index, cmd.Restart.Resource, func(apitypes.Event) error { return nil })
 			if n := r.Backend.State().Nodes[node]; n == nil || n.Attributes[cmd.Restart.Resource+datagate.RebuildSuffix] == "" {
 				break // a start has carried out the request
 			}
 		}
-		if answer, err = r.propose(ctx, cmd, nil, ch.Object, ch.Text); err != nil {
+		if answer, err = r.Propose(ctx, cmd, nil, ch.Object, ch.Text); err != nil {
 			break
 		}
 	}
@@ -111,7 +112,7 @@ func (r *Request) carryRebuild(ch Change, node string) (answer *apitypes.Change,
 }
 
 // awaitReprobe waits for the probe that follows the cleanup of a running instance. It is no part of a plan.
-func (r *Request) awaitReprobe(ctx context.Context, name, node string) {
+func awaitReprobe(r *ops.Request, ctx context.Context, name, node string) {
 	for due := true; due && ctx.Err() == nil; {
 		changed, n := r.Backend.Changed(), r.Backend.State().Nodes[node]
 		due = n != nil && n.Phase == state.PhaseMember && slices.ContainsFunc(mapkeys.Sorted(n.History), func(id string) bool {
@@ -131,8 +132,8 @@ func askRebuild(name, node string, yes bool) state.Command {
 }
 
 // wouldRun returns an error unless the cluster would run and manage a database on a node after some commands.
-func (r *Request) wouldRun(st *state.State, name, node string, commands ...state.Command) error {
-	w := r.world()
+func wouldRun(r *ops.Request, st *state.State, name, node string, commands ...state.Command) error {
+	w := r.World()
 	placed := slices.DeleteFunc(w.Placement(w.With(st, commands...)), func(p policy.Placement) bool { return state.BaseName(p.Resource) != name })
 	switch {
 	case slices.ContainsFunc(placed, func(p policy.Placement) bool { return p.Unmanaged && p.Node == node }):
@@ -158,15 +159,15 @@ func (s surveyed) withLosses(answer *apitypes.Change, losses []string) *apitypes
 }
 
 // choosePrimary makes a node the primary with its own data, or with a backup.
-func (r *Request) choosePrimary(st *state.State, s surveyed, verb string, req apitypes.DatabaseRequest) (*apitypes.Change, error) {
+func choosePrimary(r *ops.Request, st *state.State, s surveyed, verb string, req apitypes.DatabaseRequest) (*apitypes.Change, error) {
 	name, c := s.Resource, state.FindResource(st.Config.Policy, s.Resource)
 	sealed := req.From == "" && st.Nodes[req.Node].Attributes[name+datagate.SealedSuffix] != ""
 	if sealed || st.FollowsSite(name) || db.OfOtherSite(db.ReadReplication(st, c)) {
 		return nil, notApplicable("%s has followed another site: use 'crm site switchover', 'crm site takeover' or 'crm site drill start'", name)
 	}
-	check, losses, text := r.checkPromotion, s.Promote(req.Node), fmt.Sprintf("%s restarts on all nodes, and %s becomes the primary", name, req.Node)
+	check, losses, text := checkPromotion, s.Promote(req.Node), fmt.Sprintf("%s restarts on all nodes, and %s becomes the primary", name, req.Node)
 	if verb == "restore" {
-		check, losses, text = r.checkRestore, s.Restore(), text+" with the backup; the present data of all nodes is set aside"
+		check, losses, text = checkRestore, s.Restore(), text+" with the backup; the present data of all nodes is set aside"
 	}
 	choice, err := json.Marshal(datagate.Choice{Node: req.Node, Record: db.RecordName(c), Backup: req.From})
 	if err != nil {
@@ -179,17 +180,17 @@ func (r *Request) choosePrimary(st *state.State, s surveyed, verb string, req ap
 		}
 	}
 	commands = append(append(commands, state.Command{Cleanup: &state.Cleanup{Resource: name, Look: true}}), startsOf(st, c)...)
-	if err := r.wouldRun(st, name, req.Node, commands...); err != nil {
+	if err := wouldRun(r, st, name, req.Node, commands...); err != nil {
 		return nil, err
 	}
-	if err := check(s, req); err != nil {
+	if err := check(r, s, req); err != nil {
 		return nil, err
 	}
-	answer, err := r.whileStopped(name, req.Force, text, commands)
+	answer, err := whileStopped(r, name, req.Force, text, commands)
 	return s.withLosses(answer, losses), err
 }
 
-func (r *Request) checkPromotion(s surveyed, req apitypes.DatabaseRequest) error {
+func checkPromotion(r *ops.Request, s surveyed, req apitypes.DatabaseRequest) error {
 	follows := func(i apitypes.Instance) bool {
 		return i.Node == req.Node && i.State == apitypes.InstanceStreaming && i.Differs == ""
 	}
@@ -208,7 +209,7 @@ func (r *Request) checkPromotion(s surveyed, req apitypes.DatabaseRequest) error
 	return nil
 }
 
-func (r *Request) checkRestore(s surveyed, req apitypes.DatabaseRequest) error {
+func checkRestore(r *ops.Request, s surveyed, req apitypes.DatabaseRequest) error {
 	switch {
 	case req.From == "" && s.Of(req.Node).Empty:
 		return notApplicable("the data directory of %s on %s holds no backup: name the backup's directory with --from", s.Resource, req.Node)
@@ -219,7 +220,7 @@ func (r *Request) checkRestore(s surveyed, req apitypes.DatabaseRequest) error {
 	case !filepath.IsAbs(req.From):
 		return apitypes.Errorf(apitypes.BadRequest, "%q is not an absolute path", req.From)
 	}
-	backup, err := r.readOn(req.Node, s.Resource, apitypes.ReadingRequest{Backup: req.From})
+	backup, err := readOn(r, req.Node, s.Resource, apitypes.ReadingRequest{Backup: req.From})
 	if err == nil && backup.Empty {
 		return notApplicable("%s on %s holds no %s database", req.From, req.Node, s.Kind)
 	}
@@ -230,7 +231,7 @@ func (r *Request) checkRestore(s surveyed, req apitypes.DatabaseRequest) error {
 func startsOf(st *state.State, c *policy.Resource) (commands []state.Command) {
 	for _, part := range lookup.Relatives(st.Config.Policy, c) {
 		if part.ID == c.ID || strings.EqualFold(st.Settings.Resources[part.ID].TargetRole, string(policy.RoleStopped)) {
-			role := override(st.Config.Policy, part, "target-role", "Started", func(v string) bool { return strings.EqualFold(v, "Started") })
+			role := ops.Override(st.Config.Policy, part, "target-role", "Started", func(v string) bool { return strings.EqualFold(v, "Started") })
 			commands = append(commands, state.Command{SetResource: &state.SetResource{Resource: part.ID, TargetRole: role}})
 		}
 	}
@@ -239,7 +240,7 @@ func startsOf(st *state.State, c *policy.Resource) (commands []state.Command) {
 
 // whileStopped stops a resource, and then proposes commands, the last of which start it. A restart would instead give
 // the promoted role back to the same node. The work continues if the client goes away.
-func (r *Request) whileStopped(name string, force bool, text string, commands []state.Command) (*apitypes.Change, error) {
+func whileStopped(r *ops.Request, name string, force bool, text string, commands []state.Command) (*apitypes.Change, error) {
 	answer, err := r.Resource(name, "stop", apitypes.ResourceRequest{Force: force})
 	if err != nil {
 		return nil, err
@@ -248,14 +249,14 @@ func (r *Request) whileStopped(name string, force bool, text string, commands []
 		answer.Changed, answer.Text = true, text
 		return answer, nil
 	}
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(r.Ctx), stopLimit)
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(r.Ctx), ops.StopLimit)
 	defer cancel()
-	if !r.awaitStop(ctx, answer.Index, name) {
+	if !r.AwaitStop(ctx, answer.Index, name) {
 		return nil, notApplicable("%s did not stop on all nodes, so its data is unchanged: see 'crm status', and repeat the command or run 'crm resource start %[1]s'", name)
 	}
 	for _, cmd := range commands {
 		cmd.By = r.By
-		if answer, err = r.propose(ctx, cmd, nil, name, text); err != nil {
+		if answer, err = r.Propose(ctx, cmd, nil, name, text); err != nil {
 			return nil, apitypes.Errorf(apitypes.AsError(err).Kind, "%s was stopped, but the change is incomplete: %v; repeat the command", name, err)
 		}
 	}

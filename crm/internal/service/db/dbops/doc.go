@@ -1,0 +1,2 @@
+// Package dbops carries out the API requests about databases.
+package dbops
