@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
+	"github.com/holdfast-ha/holdfast/crm/internal/jobs/jobops"
 )
 
 // Jobs lists the jobs.
@@ -66,7 +67,7 @@ func (s *Server) getJob(r *http.Request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	return s.request(r).Job(r.PathValue("job"), int(limit))
+	return jobops.Job(s.request(r), r.PathValue("job"), int(limit))
 }
 
 func (s *Server) getRun(r *http.Request) (any, error) {
@@ -74,7 +75,7 @@ func (s *Server) getRun(r *http.Request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	return s.request(r).Run(r.PathValue("job"), id)
+	return jobops.Run(s.request(r), r.PathValue("job"), id)
 }
 
 func (s *Server) getRunOutput(r *http.Request) (any, error) {
@@ -83,16 +84,16 @@ func (s *Server) getRunOutput(r *http.Request) (any, error) {
 	if err := cmp.Or(err1, err2); err != nil {
 		return nil, err
 	}
-	return s.request(r).RunOutput(r.PathValue("job"), token, int64(offset))
+	return jobops.RunOutput(s.request(r), r.PathValue("job"), token, int64(offset))
 }
 
 func (s *Server) postRun(r *http.Request, body apitypes.RunRequest) (any, error) {
 	body.Key = cmp.Or(body.Key, r.Header.Get(keyHeader))
-	return s.request(r).AskRun(r.PathValue("job"), body)
+	return jobops.AskRun(s.request(r), r.PathValue("job"), body)
 }
 
 func (s *Server) postJob(r *http.Request, body apitypes.JobRequest) (any, error) {
-	return s.request(r).ChangeJob(r.PathValue("job"), r.PathValue("verb"), body)
+	return jobops.ChangeJob(s.request(r), r.PathValue("job"), r.PathValue("verb"), body)
 }
 
 func getClock(*http.Request) (any, error) { return apitypes.Clock{Now: time.Now().UTC()}, nil }

@@ -8,6 +8,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
 	"github.com/holdfast-ha/holdfast/crm/internal/change/ops"
 	"github.com/holdfast-ha/holdfast/crm/internal/fleet/remoteexec"
+	"github.com/holdfast-ha/holdfast/crm/internal/jobs/jobops"
 	"github.com/holdfast-ha/holdfast/crm/internal/observe/timeline"
 	"github.com/holdfast-ha/holdfast/crm/internal/service/db/dbops"
 	"github.com/holdfast-ha/holdfast/crm/internal/service/lb/lbops"
@@ -95,7 +96,7 @@ func (s *Server) table() []route {
 		{"POST /v1/locks/{session}/{verb}", operate, s.answer(withBody(s.postClaim))},
 		{"GET /v1/tickets", look, s.answer(bare(s, (*ops.Request).Tickets))},
 		{"POST /v1/tickets/{ticket}/{verb}", operate.withDryRun().by(ticketNeed), s.answer(s.once(withBody(s.postTicket)))},
-		{"GET /v1/jobs", look, s.answer(bare(s, (*ops.Request).Jobs))},
+		{"GET /v1/jobs", look, s.answer(bare(s, jobops.Jobs))},
 		{"GET /v1/jobs/{job}", look, s.answer(s.getJob)},
 		{"GET /v1/jobs/{job}/runs/{run}", look, s.answer(s.getRun)},
 		{"GET /v1/jobs/{job}/output/{token}", operate.orMember().by(jobNeed), s.answer(s.getRunOutput)},

@@ -8,7 +8,6 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/drill"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/files"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/inspect"
-	"github.com/holdfast-ha/holdfast/crm/internal/cmd/job"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/keys"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/lock"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/operate"
@@ -17,6 +16,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/setup"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/site"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/try"
+	"github.com/holdfast-ha/holdfast/crm/internal/jobs/jobcmd"
 	"github.com/holdfast-ha/holdfast/crm/internal/service/db/dbcmd"
 	"github.com/holdfast-ha/holdfast/crm/internal/service/lb/lbcmd"
 )
@@ -55,7 +55,7 @@ func tasks() []task {
 			{"ticket", operate.Ticket},
 			{"db", dbcmd.DB},
 			{"site", site.Site},
-			{"job", job.Job},
+			{"job", jobcmd.Job},
 			{"lb", lbcmd.LB},
 			{"fence", operate.Fence},
 			{"drill", drill.Drill},

@@ -18,6 +18,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/change/precheck"
 	"github.com/holdfast-ha/holdfast/crm/internal/finding"
 	"github.com/holdfast-ha/holdfast/crm/internal/fleet/delivery"
+	"github.com/holdfast-ha/holdfast/crm/internal/jobs/jobcheck"
 	"github.com/holdfast-ha/holdfast/crm/internal/service/lb/lbcheck"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/membership/core"
@@ -128,7 +129,7 @@ func (c Config) machine(node string, lookup func(agents.Spec) (agents.Agent, err
 var featureAnswers = map[precheck.Kind]func(context.Context, precheck.Machine, precheck.Question) precheck.Answer{
 	precheck.AskFirewall: lbcheck.ExamineFirewall,
 	precheck.AskPorts:    lbcheck.TakenPorts,
-	precheck.AskJob:      precheck.JobLacks,
+	precheck.AskJob:      jobcheck.JobLacks,
 	precheck.AskFile:     precheck.TryFile,
 }
 

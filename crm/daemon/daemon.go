@@ -300,11 +300,11 @@ func (d *Daemon) openMembership(ctx context.Context, cfg membership.Config) (err
 // run starts the loops, waits for a reason to end, and shuts down.
 func (d *Daemon) run(ctx context.Context, ready func()) error {
 	life, end := context.WithCancel(context.WithoutCancel(ctx))
-	d.jobs.runs, d.metrics.gauge = d.jobs.newRunner(), d.metrics.newGauge()
+	d.jobs.Runs, d.metrics.gauge = d.jobs.NewRunner(), d.metrics.newGauge()
 	servers, err := d.serve(life)
 	if err != nil {
 		end()
-		d.jobs.runs.Close()
+		d.jobs.Runs.Close()
 		return errors.Join(err, d.close())
 	}
 	defer d.markRunning()()
@@ -331,7 +331,7 @@ func (d *Daemon) run(ctx context.Context, ready func()) error {
 		err = nil
 		d.standalone.leave()
 		d.locks.EndAll() // the others have freed them
-		d.jobs.endRuns(d.name + " was removed from the cluster")
+		d.jobs.EndRuns(d.name + " was removed from the cluster")
 	}
 	d.endSelfFencing(idle || removed)
 	if idle && !removed {
@@ -365,7 +365,7 @@ func (d *Daemon) startLoops(ctx context.Context, ready func()) {
 	start(
 		d.runController, d.runJoin, d.runExecutor, d.results.run, d.runFenceLoop, d.excuseDeparted, d.runFenceTests, d.settings.run, d.alerts.run, d.runKeys,
 		d.history.run, d.quorumEvents.run, d.runLinkFaults, d.scans.run, d.readiness.run, d.firewall.Run, d.balancing.Join, d.addresses.announceAfterSplits,
-		d.addresses.announceAfterDoubts, d.runFenceLogins, d.pings.run, databaseCluster{d}.reportDRBD, d.watchDRBDRestores, d.jobs.runScheduler, d.jobs.runRunner, d.rolls.run, d.files.run,
+		d.addresses.announceAfterDoubts, d.runFenceLogins, d.pings.run, databaseCluster{d}.reportDRBD, d.watchDRBDRestores, d.jobs.RunScheduler, d.jobs.RunRunner, d.rolls.run, d.files.run,
 		d.standalone.run, d.followWitness, d.shareClients, d.replication.Run, d.sites.Run, d.metrics.run, d.runFenceMetadata, d.coordination.runReserve, d.coordination.checkCertificates,
 	)
 }

@@ -55,7 +55,7 @@ func (d *Daemon) runFenceLoop(ctx context.Context) {
 			f.apply(ctx, effect)
 		}
 		if loop.EndsRuns() {
-			d.jobs.endRuns(d.name + " had no quorum")
+			d.jobs.EndRuns(d.name + " had no quorum")
 		}
 		d.fencesAnother.Store(loop.Fencing())
 		if target, until := loop.PendingOff(); target != "" {

@@ -78,7 +78,7 @@ func (d *Daemon) tryJoin(ctx context.Context, told string) string {
 		if !d.locks.EndEarlier(wait) {
 			return told
 		}
-		if err := d.jobs.runs.EndEarlier(wait, d.State().Jobs, v.Boot); err != nil {
+		if err := d.jobs.Runs.EndEarlier(wait, d.State().Jobs, v.Boot); err != nil {
 			d.log.Warn("a job that was started during an earlier boot is still running", "error", err)
 			return told
 		}

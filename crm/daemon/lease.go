@@ -35,7 +35,7 @@ func (d *Daemon) newLease() *watchdogLease {
 	return &watchdogLease{state: d.machine.State, keeper: lease.Keeper{
 		Node: d.name, Boot: v.Boot, Incarnation: v.Incarnation, Now: watcher.Now,
 		Runs:     func() executor.Runs { return d.exec.Started() },
-		Commands: func() bool { return d.jobs.runs.Busy() || d.locks.Busy() },
+		Commands: func() bool { return d.jobs.Runs.Busy() || d.locks.Busy() },
 	}}
 }
 
@@ -143,7 +143,7 @@ func (d *Daemon) runLease(ctx context.Context) {
 		})
 		if lost {
 			why := d.name + " lost its watchdog lease"
-			d.jobs.endRuns(why)
+			d.jobs.EndRuns(why)
 			d.locks.Interrupt(errors.New(why))
 		}
 	}

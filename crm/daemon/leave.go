@@ -44,7 +44,7 @@ func (d *Daemon) handOver(ctx context.Context) {
 func (d *Daemon) leave() (idle bool) {
 	d.leaving.Store(true)
 	unlocked := d.locks.EndAll()
-	late := time.AfterFunc(d.runLimit(), func() { d.jobs.endRuns("the daemon of " + d.name + " was stopped") })
+	late := time.AfterFunc(d.runLimit(), func() { d.jobs.EndRuns("the daemon of " + d.name + " was stopped") })
 	defer late.Stop()
 	idle = d.drain() && unlocked
 	if d.stoppedWithCluster() {
@@ -238,7 +238,7 @@ func (d *Daemon) left() bool {
 // consider this node off, so not even unmanaged resources may still run.
 func (d *Daemon) stopAll(ctx context.Context) bool {
 	why := "the daemon of " + d.name + " was stopped"
-	d.jobs.endRuns(why)
+	d.jobs.EndRuns(why)
 	stops := control.NewLocalStops(d.machine.State(), d.name, true)
 	stops.IncludeUnprobed(d.exec.MayRun(), time.Now())
 	if err := d.endAll(ctx, stops); err != nil {
@@ -250,7 +250,7 @@ func (d *Daemon) stopAll(ctx context.Context) bool {
 	if names, _ := LeftRunning(d.cfg.RunDir); !idle && len(names) > 0 {
 		d.log.Error("these resources failed to stop, or the cluster was not allowed to stop them: " + strings.Join(names, ", "))
 	}
-	return d.jobs.runs.EndAll(ctx, why) && idle
+	return d.jobs.Runs.EndAll(ctx, why) && idle
 }
 
 // forgetCluster sets this node's files aside after it was removed from the cluster. They are

@@ -11,6 +11,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/change/ops"
 	"github.com/holdfast-ha/holdfast/crm/internal/change/outlook"
 	"github.com/holdfast-ha/holdfast/crm/internal/change/precheck"
+	"github.com/holdfast-ha/holdfast/crm/internal/jobs/jobservice"
 	"github.com/holdfast-ha/holdfast/crm/internal/node/backend"
 	"github.com/holdfast-ha/holdfast/crm/internal/node/local"
 	"github.com/holdfast-ha/holdfast/crm/internal/node/readdress"
@@ -25,7 +26,7 @@ import (
 // Each service owns its loops and data, and lists its dependencies as fields.
 type services struct {
 	files        *fileService
-	jobs         *jobService
+	jobs         *jobservice.Service
 	rolls        *rollService
 	metrics      *metricsService
 	telemetry    *telemetry.Registry
@@ -58,10 +59,10 @@ func (d *Daemon) newServices() {
 	node := d.local()
 	checker := func() precheck.Machine { return d.cfg.machine(d.name, d.agents.Lookup) }
 	d.files = newFiles(node, d.cfg.delivery(d.name), d.secret, d.Cluster, d.peer, d.proposeOnce)
-	d.jobs = &jobService{
-		holdLease: d.lease.hold,
-		Node:      node, stateDir: d.cfg.StateDir, runDir: d.cfg.RunDir, secret: d.secret, leadership: d.led.Load,
-		order: d.order, peer: d.peer, proposeWithRetry: d.proposeWithRetry,
+	d.jobs = &jobservice.Service{
+		HoldLease: d.lease.hold,
+		Node:      node, StateDir: d.cfg.StateDir, RunDir: d.cfg.RunDir, Secret: d.secret, Leadership: d.led.Load,
+		Order: d.order, Peer: d.peer, ProposeWithRetry: d.proposeWithRetry,
 	}
 	d.rolls = &rollService{
 		Node: node, stateDir: d.cfg.StateDir, runDir: d.cfg.RunDir, cluster: d.Cluster, leadership: d.led.Load,

@@ -29,7 +29,7 @@ func (d *Daemon) followShutdown(ctx context.Context) <-chan struct{} {
 				continue
 			default:
 				if time.Since(since) >= d.runLimit() {
-					d.jobs.endRuns("the whole cluster was stopped")
+					d.jobs.EndRuns("the whole cluster was stopped")
 				}
 				d.getReadyToStop(ctx)
 				again = time.After(time.Second)

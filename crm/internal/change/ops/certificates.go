@@ -69,7 +69,7 @@ func (r *Request) IssueCertificate(req apitypes.CertificateRequest) (*apitypes.I
 		return nil, err
 	}
 	record.Author = r.By
-	if _, err := r.record("", "issued a certificate to "+record.Name, state.Command{AddCertificate: &record}); err != nil {
+	if _, err := r.Record("", "issued a certificate to "+record.Name, state.Command{AddCertificate: &record}); err != nil {
 		return nil, err
 	}
 	var others []apitypes.CertificateInfo
@@ -170,5 +170,5 @@ func (r *Request) Revoke(req apitypes.RevokeRequest) (*apitypes.Change, error) {
 	if len(keys) == 0 {
 		return nil, apitypes.Errorf(apitypes.NoSuch, "no certificate has the name or id %.80q: see 'crm access certificates'", req.Certificate)
 	}
-	return r.record("", "revoked "+strings.Join(named, ", "), state.Command{RevokeCertificates: &state.RevokeCertificates{Keys: keys}})
+	return r.Record("", "revoked "+strings.Join(named, ", "), state.Command{RevokeCertificates: &state.RevokeCertificates{Keys: keys}})
 }

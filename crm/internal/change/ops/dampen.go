@@ -71,7 +71,7 @@ func (d *dampener) awaitWrite(ctx context.Context, key apitypes.Attribute, accep
 
 // lock keeps the writes of one attribute in order, so that a due value cannot overtake a later one.
 func (d *dampener) lock(ctx context.Context, key apitypes.Attribute) (unlock func(), err error) {
-	ctx, cancel := context.WithTimeout(ctx, changeLimit)
+	ctx, cancel := context.WithTimeout(ctx, ChangeLimit)
 	defer cancel()
 	for {
 		d.mu.Lock()

@@ -97,7 +97,7 @@ func (r *Request) takeOver(name string, req apitypes.NodeRequest, c apitypes.Clu
 	if done.DryRun {
 		return done, nil
 	}
-	ctx, cancel := context.WithTimeout(r.Ctx, changeLimit)
+	ctx, cancel := context.WithTimeout(r.Ctx, ChangeLimit)
 	defer cancel()
 	if err := r.Backend.TakeOver(ctx, receipt, who, req.AcceptLoss); err != nil {
 		return nil, unsafe(MayLoseChanges, name, "node %s cannot continue alone: %v", c.Self, err)
@@ -220,7 +220,7 @@ func (r *Request) TestFencing(node string) (*apitypes.FenceTest, error) {
 	}
 	ctx, cancel := context.WithTimeout(r.Ctx, testLimit)
 	defer cancel()
-	change, err := r.record(node, "testing the fencing of "+node, state.Command{TestFencing: &state.TestFencing{Target: node}})
+	change, err := r.Record(node, "testing the fencing of "+node, state.Command{TestFencing: &state.TestFencing{Target: node}})
 	if err != nil {
 		return nil, err
 	}

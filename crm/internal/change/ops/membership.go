@@ -32,7 +32,7 @@ func (r *Request) Token(req apitypes.TokenRequest) (*apitypes.Token, error) {
 	if ttl <= 0 || ttl > maxTokenTTL {
 		return nil, apitypes.Errorf(apitypes.BadRequest, "a token's lifetime must be between one second and 30 days, not %v", ttl)
 	}
-	ctx, cancel := context.WithTimeout(r.Ctx, changeLimit)
+	ctx, cancel := context.WithTimeout(r.Ctx, ChangeLimit)
 	defer cancel()
 	token, expires, err := r.Backend.CreateToken(ctx, ttl)
 	if err != nil {
@@ -72,7 +72,7 @@ func (r *Request) Remove(req apitypes.RemoveRequest) (*apitypes.Change, error) {
 		}
 		return nil, apitypes.Errorf(apitypes.NoSuch, "there is no node %s", req.Node)
 	}
-	ctx, cancel := context.WithTimeout(r.Ctx, changeLimit)
+	ctx, cancel := context.WithTimeout(r.Ctx, ChangeLimit)
 	defer cancel()
 	if err := r.Backend.RemoveMember(ctx, req.Node); err != nil {
 		return nil, err
@@ -83,7 +83,7 @@ func (r *Request) Remove(req apitypes.RemoveRequest) (*apitypes.Change, error) {
 
 // Recover makes this node a majority by itself. A dry run only gives the account.
 func (r *Request) Recover(req apitypes.RecoverRequest) (*apitypes.Recovery, error) {
-	ctx, cancel := context.WithTimeout(r.Ctx, changeLimit)
+	ctx, cancel := context.WithTimeout(r.Ctx, ChangeLimit)
 	defer cancel()
 	out, err := r.Backend.Prospect(ctx)
 	if err != nil {

@@ -206,7 +206,7 @@ const successorLimit = 8 * time.Second
 // makeSynchronous returns when the replica may be promoted. It stays synchronous without the attribute.
 func (s *Service) makeSynchronous(ctx context.Context, n db.Successor) error {
 	want := func(ctx context.Context, value string) error {
-		ctx, cancel := context.WithTimeout(ctx, changeLimit)
+		ctx, cancel := context.WithTimeout(ctx, ChangeLimit)
 		defer cancel()
 		set := &state.SetAttribute{Node: n.Node, Name: db.WantedAttribute(n.Database.ID), Value: value, Delete: value == ""}
 		_, err := s.Backend.Propose(ctx, state.Command{SetAttribute: set, By: s.Backend.Self()})

@@ -17,6 +17,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/change/inquiry"
 	"github.com/holdfast-ha/holdfast/crm/internal/change/precheck"
 	"github.com/holdfast-ha/holdfast/crm/internal/finding"
+	"github.com/holdfast-ha/holdfast/crm/internal/jobs/jobcheck"
 	"github.com/holdfast-ha/holdfast/crm/internal/jobs/jobstate"
 	"github.com/holdfast-ha/holdfast/crm/internal/node/backend"
 	"github.com/holdfast-ha/holdfast/crm/internal/service/lb/lbcheck"
@@ -63,7 +64,7 @@ func (s *Service) precheck(ctx context.Context, c *candidate, set config.Set, de
 	lbcheck.AskForChange(round, before, s.Backend.Cluster().Addresses())
 	round.Compare(config.Disks(before, s.Catalog), config.Disks(dec.Policy, s.Catalog))
 	round.AskForAlerts(alerts, dec.Alerts)
-	round.AskForJobs(jobs, dec.Jobs, dec.Files)
+	jobcheck.AskForJobs(round, jobs, dec.Jobs, dec.Files)
 	round.AskForWatchdog(dec.Cluster.Watchdog)
 	round.AskForDaemonPorts(dec.Cluster, s.Backend.Cluster().Addresses())
 	round.AskForFiles(st.FileSpecs(), dec.Files, s.Backend.Cluster().Addresses(), c.Secrets, s.Backend.Cluster().Format)

@@ -274,7 +274,7 @@ func (x *refreshing) leaveRunning(ctx context.Context, ops []state.Operation) er
 	if st.Config.Version != x.from.Config.Version {
 		return apitypes.Errorf(apitypes.Stale, "the configuration has changed during the refresh: run it again")
 	}
-	ctx, cancel := context.WithTimeout(ctx, changeLimit)
+	ctx, cancel := context.WithTimeout(ctx, ChangeLimit)
 	defer cancel()
 	out, err := x.s.Backend.Propose(ctx, state.Command{By: x.by, Begin: &state.Begin{Seen: st.Index, Ops: ops}})
 	if err != nil {

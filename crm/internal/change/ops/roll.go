@@ -81,7 +81,7 @@ func (r *Request) StartRoll(q apitypes.RollRequest) (*apitypes.RollStatus, error
 }
 
 func (r *Request) afterRollChange(text string, cmd state.Command) (*apitypes.RollStatus, error) {
-	if _, err := r.record("", text, cmd); err != nil {
+	if _, err := r.Record("", text, cmd); err != nil {
 		return nil, err
 	}
 	return r.Roll()
@@ -117,7 +117,7 @@ func (r *Request) SteerRoll(verb string, q apitypes.SteerRequest) (*apitypes.Rol
 	}
 	steer := &state.SteerRoll{Roll: q.Roll, Abort: verb == "abort", Skip: q.Node, Again: q.Again}
 	if latest := r.Backend.State().ServiceRoll; latest != nil && latest.ID == q.Roll {
-		if _, err := r.record("", latest.Author()+": "+verb, state.Command{SteerRoll: steer}); err != nil {
+		if _, err := r.Record("", latest.Author()+": "+verb, state.Command{SteerRoll: steer}); err != nil {
 			return nil, err
 		}
 		return rollview.OfServices(r.Backend.State(), time.Now()), nil

@@ -29,7 +29,7 @@ func (r *Request) restartRolling(name string, req apitypes.ResourceRequest) (*ap
 	case q.Abort && (!st.ServiceRoll.Open() || st.ServiceRoll.Restart != name):
 		return nil, apitypes.Errorf(apitypes.NotApplicable, "no rolling restart of %s is in progress", name)
 	case q.Abort:
-		return r.record(name, "aborted the rolling restart of "+name, state.Command{SteerRoll: &state.SteerRoll{Roll: st.ServiceRoll.ID, Abort: true}})
+		return r.Record(name, "aborted the rolling restart of "+name, state.Command{SteerRoll: &state.SteerRoll{Roll: st.ServiceRoll.ID, Abort: true}})
 	}
 	start := &state.StartRoll{Spec: roller.ServiceDefaults(), Nodes: r.activeOn(name)}
 	start.Restart, start.Force, start.Settle, start.DrainLimit = name, req.Force, 0, time.Duration(q.DrainMS)*time.Millisecond
@@ -55,7 +55,7 @@ func (r *Request) restartRolling(name string, req apitypes.ResourceRequest) (*ap
 		}
 		plan.Findings = append(plan.Findings, lists.Filter(c.Plan.Findings, func(f finding.Finding) bool { return len(t.Drains) == 0 || !slices.Contains(c.Plan.Resets, f.Text) })...)
 	}
-	answer, err := r.record(name, name+" restarts on one node at a time", state.Command{StartRoll: start})
+	answer, err := r.Record(name, name+" restarts on one node at a time", state.Command{StartRoll: start})
 	if err == nil && r.DryRun {
 		answer.Plan = plan
 	}

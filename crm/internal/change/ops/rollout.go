@@ -32,7 +32,7 @@ const repairLimit = time.Minute
 // awaitRepair retries a file's failed rollout, and waits while a rollout is due or in progress.
 func (r *Request) awaitRepair(path string) error {
 	if st := r.Backend.State(); slices.ContainsFunc(st.Deliveries.Files, func(f state.File) bool { return f.Path == path && f.Rejected != "" }) {
-		if _, err := r.record("", "retrying the rollout of "+path, state.Command{SteerRoll: &state.SteerRoll{Roll: st.ServiceRoll.ID, File: path}}); err != nil {
+		if _, err := r.Record("", "retrying the rollout of "+path, state.Command{SteerRoll: &state.SteerRoll{Roll: st.ServiceRoll.ID, File: path}}); err != nil {
 			return err
 		}
 	}

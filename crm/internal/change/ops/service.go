@@ -21,7 +21,7 @@ import (
 
 // Limits of changes.
 const (
-	changeLimit = 20 * time.Second // a change is in the log by then, or the answer is that nobody knows
+	ChangeLimit = 20 * time.Second // a change is in the log by then, or the answer is that nobody knows
 	maxChanges  = 1000             // on their way through one node at the same time
 )
 
@@ -40,19 +40,19 @@ type Service struct {
 	book    *refusals.Book
 	ended   <-chan struct{}
 
-	before   follow.Baselines
-	declared atomic.Pointer[declared]
-	checked  checked // the last configuration about whose resources the nodes were asked
-	planned  checked // the last one that has passed as a plan
-	delayed  dampener
-	changing chan struct{} // one value for each change on its way
-	asking   chan struct{} // one value for each pending request for a run of a job
+	before      follow.Baselines
+	declared    atomic.Pointer[declared]
+	checked     checked // the last configuration about whose resources the nodes were asked
+	planned     checked // the last one that has passed as a plan
+	delayed     dampener
+	changing    chan struct{} // one value for each change on its way
+	RunRequests chan struct{} // one value for each pending request for a run of a job
 }
 
 // New makes the service of a node. Waits end when ended is closed.
 func New(b backend.Extended, log hclog.Logger, book *refusals.Book, ended <-chan struct{}) *Service {
 	trail := &audit.Trail{Node: b.Self(), Book: book, Log: log, Propose: b.Propose}
-	return &Service{Catalog: backend.NewCatalog(b.Agents()), Trail: trail, Backend: b, log: log, book: book, ended: ended, changing: make(chan struct{}, maxChanges), asking: make(chan struct{}, maxAsking)}
+	return &Service{Catalog: backend.NewCatalog(b.Agents()), Trail: trail, Backend: b, log: log, book: book, ended: ended, changing: make(chan struct{}, maxChanges), RunRequests: make(chan struct{}, maxAsking)}
 }
 
 // Close drops the changes of attributes whose delay is not over.
@@ -83,7 +83,7 @@ type Request struct {
 
 // CatchUp waits until this node has all that was acknowledged anywhere.
 func (s *Service) CatchUp(ctx context.Context) error {
-	ctx, cancel := context.WithTimeout(ctx, changeLimit)
+	ctx, cancel := context.WithTimeout(ctx, ChangeLimit)
 	defer cancel()
 	return s.Backend.Sync(ctx)
 }

@@ -167,7 +167,7 @@ func (r *Request) SignOut(req apitypes.SignOutRequest) (*apitypes.Change, error)
 	case who != own:
 		text = r.signedOutText(who)
 	}
-	return r.record("", text, state.Command{EndSessions: end})
+	return r.Record("", text, state.Command{EndSessions: end})
 }
 
 // ownerIn is the owner of sessions in a name as the audit shows it: "alice@n1 (link)",

@@ -227,7 +227,7 @@ func (s *Service) Propose(ctx context.Context, cmd state.Command, foreseen *foll
 	default:
 		return nil, apitypes.Errorf(apitypes.Unavailable, "%d changes are already pending on this node: try again in a moment", maxChanges)
 	}
-	wait, cancel := context.WithTimeout(ctx, changeLimit)
+	wait, cancel := context.WithTimeout(ctx, ChangeLimit)
 	defer cancel()
 	before := follow.Before(s.Backend, cmd, foreseen, time.Now())
 	out, err := s.Backend.Propose(wait, cmd)
@@ -242,8 +242,8 @@ func (s *Service) Propose(ctx context.Context, cmd state.Command, foreseen *foll
 	return &apitypes.Change{Changed: true, Index: out.Index, Version: out.Version, Text: text, Object: object}, nil
 }
 
-// record submits a command on which no placement depends.
-func (r *Request) record(object, text string, cmd state.Command) (*apitypes.Change, error) {
+// Record submits a command on which no placement depends.
+func (r *Request) Record(object, text string, cmd state.Command) (*apitypes.Change, error) {
 	return r.Submit(Change{Intent: guard.Intent{Verb: guard.Record}, Commands: []state.Command{cmd}, Object: object, Text: text})
 }
 

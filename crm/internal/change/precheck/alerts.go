@@ -47,7 +47,7 @@ func (r *Round) AskForAlerts(before func() []config.Alert, after []config.Alert)
 		if q.Params = needsOf(a); maps.Equal(q.Params, known[a.Name]) {
 			continue
 		}
-		for _, node := range r.members() {
+		for _, node := range r.Members() {
 			r.Ask(node, q, func(answer Answer) {
 				answer.Reason = alertLacks(a.Name, answer)
 				r.Remarks.Note(node, answer, finding.Finding{Object: a.Name})
@@ -70,7 +70,7 @@ func alertLacks(name string, a Answer) string {
 
 // alertNeeds answers with the secrets and the script that are missing.
 func (m Machine) alertNeeds(_ context.Context, q Question) Answer {
-	params, _, missing := m.reveal(q.Params)
+	params, _, missing := m.Reveal(q.Params)
 	a := Answer{Missing: missing}
 	if path := params["path"]; path != "" {
 		if _, err := exec.LookPath(path); err != nil {

@@ -23,7 +23,7 @@ func (r *Round) AskForDaemonPorts(after config.Cluster, addresses map[string][]s
 		if p.port == 0 || p.port == before.HealthPort || p.port == before.MetricsPort {
 			continue
 		}
-		for _, node := range r.members() {
+		for _, node := range r.Members() {
 			q := AskDaemonPort.About(p.argument, "port", strconv.Itoa(p.port))
 			if len(addresses[node]) > 0 {
 				q.Params["address"] = addresses[node][0]

@@ -45,7 +45,7 @@ func (r *Round) AskForWatchdog(after *config.Watchdog) {
 	if before := r.State.Config.Cluster; after == nil || before.WatchdogMS > 0 && before.Watchdog == after.Device {
 		return
 	}
-	for _, node := range r.members() {
+	for _, node := range r.Members() {
 		r.Ask(node, AskWatchdog.About("watchdog", "device", after.Device), func(a Answer) { r.Remarks.Note(node, a, finding.Finding{Object: after.Device}) })
 	}
 }

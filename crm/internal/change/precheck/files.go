@@ -35,7 +35,7 @@ func (r *Round) fileTrials(c *policy.Config, files []file.Spec, addresses map[st
 	with := *r.State
 	with.Config.Policy, with.Removed = c, nil
 	if c == r.After {
-		with.Jobs = r.jobs
+		with.Jobs = r.Jobs
 	}
 	out, gets, facts := map[string]map[string]fileTrial{}, with.GetsFile(r.Now), with.FileFacts(addresses)
 	for _, f := range files {
@@ -150,7 +150,7 @@ func judgeFile(f config.File, answers map[string]Answer) finding.List {
 // TryFile answers with why the node cannot take a file.
 func TryFile(ctx context.Context, m Machine, q Question) Answer {
 	var t fileTrial
-	params, _, missing := m.reveal(q.Params)
+	params, _, missing := m.Reveal(q.Params)
 	if err := json.Unmarshal([]byte(params["trial"]), &t); err != nil {
 		return Answer{Reason: err.Error()}
 	}

@@ -70,7 +70,7 @@ func (m Machine) answer(ctx context.Context, q Question) Answer {
 
 // validate asks the resource's agent, and adds what that does not look at.
 func (m Machine) validate(ctx context.Context, q Question) Answer {
-	params, hidden, missing := m.reveal(q.Params)
+	params, hidden, missing := m.Reveal(q.Params)
 	if len(missing) > 0 {
 		return Answer{Missing: missing}
 	}
@@ -147,7 +147,7 @@ func (m Machine) validate(ctx context.Context, q Question) Answer {
 // Run has an agent carry out a request whose parameters name secrets. Their values stand in
 // nothing that it says.
 func (m Machine) Run(ctx context.Context, req agents.Request) (agents.Result, error) {
-	params, hidden, missing := m.reveal(req.Params)
+	params, hidden, missing := m.Reveal(req.Params)
 	if len(missing) > 0 {
 		return agents.Result{}, fmt.Errorf("the secret %s of the parameter %s is missing: write it into %s", missing[0].Name, missing[0].Parameter, missing[0].Path)
 	}
@@ -161,8 +161,8 @@ func (m Machine) Run(ctx context.Context, req agents.Request) (agents.Result, er
 	return r, nil
 }
 
-// reveal replaces references by values, which are hidden in whatever the agent says.
-func (m Machine) reveal(params map[string]string) (plain map[string]string, hidden []string, missing []Secret) {
+// Reveal replaces references by values, which are hidden in whatever the agent says.
+func (m Machine) Reveal(params map[string]string) (plain map[string]string, hidden []string, missing []Secret) {
 	plain = make(map[string]string, len(params))
 	for _, name := range slices.Sorted(maps.Keys(params)) {
 		text, secret, isRef := secretref.Parse(params[name])

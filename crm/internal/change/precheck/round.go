@@ -30,7 +30,7 @@ type Round struct {
 
 	Places map[string][]string // the nodes that may run a resource, by its configured name
 	State  *state.State        // before the change
-	jobs   jobstate.Book       // after the change; AskForJobs sets it
+	Jobs   jobstate.Book       // after the change; AskForJobs sets it
 	After  *policy.Config      // of a change
 	Now    time.Time
 
@@ -198,8 +198,8 @@ func (r *Round) Ask(node string, q Question, take func(Answer)) {
 // Judge adds a function that turns answers into findings. It is called when the answers are in.
 func (r *Round) Judge(findings func() finding.List) { r.judges = append(r.judges, findings) }
 
-// members are the nodes that can be asked, whether or not they may run a resource now.
-func (r *Round) members() []string {
+// Members are the nodes that can be asked, whether or not they may run a resource now.
+func (r *Round) Members() []string {
 	return slices.DeleteFunc(mapkeys.Sorted(r.State.Nodes), func(node string) bool { return r.State.Nodes[node].Phase != state.PhaseMember })
 }
 

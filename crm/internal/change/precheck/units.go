@@ -182,7 +182,7 @@ func (r *Round) askForStopTimes(before, after *policy.Config) {
 		}
 		q := AskStopTime.About(res.ID, "unit", res.Type)
 		q.Timeout = timeout
-		for _, node := range r.members() {
+		for _, node := range r.Members() {
 			r.Ask(node, q, func(a Answer) {
 				if a.Reason == "" {
 					enough[res.ID] = true

@@ -3,6 +3,7 @@ package rules
 import (
 	"github.com/holdfast-ha/holdfast/crm/internal/change/guard"
 	"github.com/holdfast-ha/holdfast/crm/internal/finding"
+	"github.com/holdfast-ha/holdfast/crm/internal/jobs/jobrules"
 	"github.com/holdfast-ha/holdfast/crm/internal/service/db/dbrules"
 	"github.com/holdfast-ha/holdfast/crm/internal/service/lb/lbrules"
 	"github.com/holdfast-ha/holdfast/crm/internal/service/track/trackrules"
@@ -80,8 +81,8 @@ var All = []guard.Rule{
 	StopPostponed,
 	ReleaseInterrupts,
 	CloneRestarts,
-	RunStops,
-	LockHolderStops,
+	jobrules.RunStops,
+	jobrules.LockHolderStops,
 
 	// What is worth knowing.
 	NoEffect,
@@ -103,8 +104,8 @@ var All = []guard.Rule{
 	MemberStaysStopped,
 	PreferenceTooWeak,
 	ResourcesRemoved,
-	RunGoesOn,
-	JobRenamed,
+	jobrules.RunGoesOn,
+	jobrules.JobRenamed,
 	TicketStaysInUse,
 	TicketWithoutEffect,
 	TicketTooEarly,

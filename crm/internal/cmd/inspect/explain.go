@@ -16,9 +16,9 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/cib"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/console"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/exit"
-	"github.com/holdfast-ha/holdfast/crm/internal/cmd/job"
 	"github.com/holdfast-ha/holdfast/crm/internal/codes"
 	"github.com/holdfast-ha/holdfast/crm/internal/finding"
+	"github.com/holdfast-ha/holdfast/crm/internal/jobs/jobcmd"
 	"github.com/holdfast-ha/holdfast/internal/nearest"
 	"github.com/holdfast-ha/holdfast/policy"
 )
@@ -47,13 +47,13 @@ the same name takes precedence, and code:CODE always means the code.`,
 			} else if isCode {
 				return explainCode(app, word)
 			}
-			if name, isJob := strings.CutPrefix(word, job.Prefix); isJob {
-				return job.Explain(cmd.Context(), app, name)
+			if name, isJob := strings.CutPrefix(word, jobcmd.Prefix); isJob {
+				return jobcmd.Explain(cmd.Context(), app, name)
 			}
 			x, err := explainResource(cmd.Context(), app, file, now, word, cmp.Or(args[1:]...))
 			if err != nil && len(args) == 1 && file+now == "" {
-				if exit.CodeOf(err) == exit.NoSuchObject && slices.Contains(job.Names(cmd.Context(), app, nil), word) {
-					return job.Explain(cmd.Context(), app, word)
+				if exit.CodeOf(err) == exit.NoSuchObject && slices.Contains(jobcmd.Names(cmd.Context(), app, nil), word) {
+					return jobcmd.Explain(cmd.Context(), app, word)
 				}
 				return codeInstead(app, word, err)
 			} else if err != nil {
@@ -162,8 +162,8 @@ func completeExplain(a *console.App) console.Completer {
 		}
 		offered, lead := []string{allCodes}, ""
 		if strings.HasPrefix(prefix, "j") {
-			for _, name := range job.Names(console.ContextOf(cmd), a, nil) {
-				offered = append(offered, job.Prefix+name)
+			for _, name := range jobcmd.Names(console.ContextOf(cmd), a, nil) {
+				offered = append(offered, jobcmd.Prefix+name)
 			}
 		}
 		if strings.HasPrefix(prefix, codePrefix) {

@@ -9,6 +9,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/decide"
 	"github.com/holdfast-ha/holdfast/crm/internal/fault"
 	"github.com/holdfast-ha/holdfast/crm/internal/finding"
+	"github.com/holdfast-ha/holdfast/crm/internal/jobs/jobhealth"
 	"github.com/holdfast-ha/holdfast/crm/internal/observe/health/report"
 	"github.com/holdfast-ha/holdfast/crm/internal/service/db/dbhealth"
 	"github.com/holdfast-ha/holdfast/crm/internal/service/lb/lbhealth"
@@ -66,7 +67,7 @@ var checks = []func(*report.Builder){
 	missingNetworks,
 	spareAddresses,
 	fillingStore,
-	jobs,
+	jobhealth.Check,
 	deliveries,
 	stoppedRoll,
 	lbhealth.AddressesWithoutVIP,

@@ -1,4 +1,5 @@
-package health
+// Package jobhealth checks the health of jobs.
+package jobhealth
 
 import (
 	"slices"
@@ -25,7 +26,7 @@ const (
 	ClockSkewed finding.Code = "clock-skewed"
 )
 
-var jobCodes = []finding.Explanation{
+var Codes = []finding.Explanation{
 	{Code: JobFailed, Meaning: "The latest run of a scheduled job, or of a job that is triggered by other jobs, has failed or was missed.", Remedy: "See 'crm job log', fix the cause, and rerun the job with 'crm job run'. The finding clears after the next successful run."},
 	{Code: JobLate, Meaning: "A job run has been waiting for an available node for more than a minute.", Remedy: "'crm explain job:NAME' shows why each node cannot run the job."},
 	{Code: JobOverruns, Meaning: "A job has been running for so long that three of its scheduled runs were skipped.", Remedy: "If the run hangs, stop it with 'crm job stop', and give the job a timeout."},
@@ -39,8 +40,8 @@ var jobCodes = []finding.Explanation{
 // overrun is after how many skipped firings a run may be hanging.
 const overrun = 3
 
-// jobs names up to three jobs for each kind of trouble, and counts the others.
-func jobs(b *report.Builder) {
+// Check names up to three jobs for each kind of trouble, and counts the others.
+func Check(b *report.Builder) {
 	from := len(b.Found)
 	for _, told := range b.Out.Jobs {
 		job(b, b.State.Jobs.Jobs[told.Name], told)

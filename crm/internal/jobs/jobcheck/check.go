@@ -1,4 +1,5 @@
-package precheck
+// Package jobcheck asks the nodes whether they could run new or changed jobs.
+package jobcheck
 
 import (
 	"cmp"
@@ -10,6 +11,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/crm/config"
 	"github.com/holdfast-ha/holdfast/crm/internal/access/secretref"
+	"github.com/holdfast-ha/holdfast/crm/internal/change/precheck"
 	"github.com/holdfast-ha/holdfast/crm/internal/finding"
 	"github.com/holdfast-ha/holdfast/crm/internal/jobs/jobstate"
 	"github.com/holdfast-ha/holdfast/internal/lists"
@@ -34,22 +36,22 @@ func jobNeeds(j *jobstate.Spec) map[string]string {
 }
 
 // AskForJobs asks the members about the jobs that are new or need something else than before.
-func (r *Round) AskForJobs(before jobstate.Book, after []config.Job, files []config.File) {
-	r.jobs.Edit(0, 0).Configure(lists.Map(after, func(j config.Job) jobstate.Spec { return j.Spec }))
+func AskForJobs(r *precheck.Round, before jobstate.Book, after []config.Job, files []config.File) {
+	r.Jobs.Edit(0, 0).Configure(lists.Map(after, func(j config.Job) jobstate.Spec { return j.Spec }))
 	for _, j := range after {
-		q := AskJob.About(j.Name)
+		q := precheck.AskJob.About(j.Name)
 		if q.Params = jobNeeds(&j.Spec); before.Jobs[j.Name] != nil && maps.Equal(q.Params, jobNeeds(before.Jobs[j.Name].Spec)) {
 			continue
 		}
 		if paths := (&jobstate.Spec{Command: q.Params["path"]}).Paths(); slices.ContainsFunc(files, func(f config.File) bool { return paths[f.Path] }) {
 			delete(q.Params, "path") // the cluster delivers the program
 		}
-		for _, node := range r.members() {
+		for _, node := range r.Members() {
 			if slices.Contains(j.Nodes, jobstate.Tie{Name: node, Score: -jobstate.Infinity}) {
 				continue
 			}
-			r.Ask(node, q, func(a Answer) {
-				if lacks := slices.DeleteFunc(append(lists.Map(a.Missing, Secret.String), a.Reason), func(s string) bool { return s == "" }); len(lacks) > 0 {
+			r.Ask(node, q, func(a precheck.Answer) {
+				if lacks := slices.DeleteFunc(append(lists.Map(a.Missing, precheck.Secret.String), a.Reason), func(s string) bool { return s == "" }); len(lacks) > 0 {
 					a.Reason = "job " + j.Name + " cannot start there: " + strings.Join(lacks, "; ")
 					r.Remarks.Note(node, a, finding.Finding{Object: j.Name, At: j.Pos})
 				}
@@ -59,9 +61,9 @@ func (r *Round) AskForJobs(before jobstate.Book, after []config.Job, files []con
 }
 
 // JobLacks answers with what a job would miss.
-func JobLacks(_ context.Context, m Machine, q Question) Answer {
-	params, _, missing := m.reveal(q.Params)
-	a := Answer{Missing: missing}
+func JobLacks(_ context.Context, m precheck.Machine, q precheck.Question) precheck.Answer {
+	params, _, missing := m.Reveal(q.Params)
+	a := precheck.Answer{Missing: missing}
 	if _, _, err := program.Account(params["user"]); err != nil {
 		a.Reason = err.Error()
 	} else if _, err := exec.LookPath(params["path"]); err != nil && params["path"] != "" {

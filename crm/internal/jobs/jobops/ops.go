@@ -1,4 +1,4 @@
-package ops
+package jobops
 
 import (
 	"context"
@@ -7,6 +7,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
 	"github.com/holdfast-ha/holdfast/crm/internal/change/guard"
+	"github.com/holdfast-ha/holdfast/crm/internal/change/ops"
 	"github.com/holdfast-ha/holdfast/crm/internal/jobs/jobstate"
 	"github.com/holdfast-ha/holdfast/crm/internal/jobs/jobview"
 	"github.com/holdfast-ha/holdfast/crm/internal/node/backend"
@@ -15,7 +16,7 @@ import (
 )
 
 // Jobs lists the jobs. Without a majority it answers with what this node has.
-func (r *Request) Jobs() ([]apitypes.Job, error) {
+func Jobs(r *ops.Request) ([]apitypes.Job, error) {
 	st, fresh := backend.Fresh(r.Ctx, r.Backend)
 	out := append([]apitypes.Job{}, jobview.List(st, time.Now())...)
 	for i := range out {
@@ -24,23 +25,23 @@ func (r *Request) Jobs() ([]apitypes.Job, error) {
 	return out, nil
 }
 
-func (r *Request) job(name string) (*state.State, *jobstate.Job, error) {
+func job(r *ops.Request, name string) (*state.State, *jobstate.Job, error) {
 	st, _ := backend.Fresh(r.Ctx, r.Backend)
 	if j := st.Jobs.Jobs[name]; j != nil {
 		return st, j, nil
 	}
-	return nil, nil, backend.NoJob(st, name)
+	return nil, nil, noJob(st, name)
 }
 
-func (r *Request) operates(job string) bool { return r.RightsOf(r.Person).MayOperate(job) }
+func operates(r *ops.Request, job string) bool { return r.RightsOf(r.Person).MayOperate(job) }
 
 // Job has up to limit runs of a job, and says why the open ones are where they are.
-func (r *Request) Job(name string, limit int) (*apitypes.JobDetails, error) {
-	st, j, err := r.job(name)
+func Job(r *ops.Request, name string, limit int) (*apitypes.JobDetails, error) {
+	st, j, err := job(r, name)
 	if err != nil {
 		return nil, err
 	}
-	out := jobview.Details(st, j, time.Now(), limit, r.operates(name))
+	out := jobview.Details(st, j, time.Now(), limit, operates(r, name))
 	out.Stale = !r.Backend.Cluster().Quorum
 	if d, err := r.Backend.Decision(time.Now()); err == nil { // the status says why there is none
 		jobview.Explain(out, st, j, d, time.Now())
@@ -49,8 +50,8 @@ func (r *Request) Job(name string, limit int) (*apitypes.JobDetails, error) {
 }
 
 // Run is one run of a job.
-func (r *Request) Run(name string, id uint64) (*apitypes.Run, error) {
-	_, j, err := r.job(name)
+func Run(r *ops.Request, name string, id uint64) (*apitypes.Run, error) {
+	_, j, err := job(r, name)
 	if err != nil {
 		return nil, err
 	}
@@ -60,25 +61,25 @@ func (r *Request) Run(name string, id uint64) (*apitypes.Run, error) {
 	} else if run == nil {
 		return nil, apitypes.Errorf(apitypes.NoSuch, "job %s has no run %d: see 'crm job show %[1]s'", name, id)
 	}
-	return new(jobview.Run(j, run, time.Now(), r.operates(name))), nil
+	return new(jobview.Run(j, run, time.Now(), operates(r, name))), nil
 }
 
 // AskRun makes a run. It changes no placement, and is not judged.
-func (r *Request) AskRun(name string, body apitypes.RunRequest) (*apitypes.Run, error) {
+func AskRun(r *ops.Request, name string, body apitypes.RunRequest) (*apitypes.Run, error) {
 	if body.Node != "" && !body.Now {
 		return nil, apitypes.Errorf(apitypes.BadRequest, "a queued run starts on any free node; the field 'node' is allowed only together with the field 'now'")
 	}
-	ctx, cancel := context.WithTimeout(r.Ctx, changeLimit)
+	ctx, cancel := context.WithTimeout(r.Ctx, ops.ChangeLimit)
 	defer cancel()
 	select {
-	case r.asking <- struct{}{}:
-		defer func() { <-r.asking }()
+	case r.RunRequests <- struct{}{}:
+		defer func() { <-r.RunRequests }()
 	case <-ctx.Done():
 		return nil, apitypes.Errorf(apitypes.Unavailable, "too many run requests are pending on this node, so the run was not created: try again")
 	}
 	cmd := state.Command{By: r.By, AskRun: &jobstate.Request{Job: name, Queue: !body.Now, Key: body.Key, Arguments: body.Arguments, Node: body.Node}}
 	if state.Rehearse(r.Backend.State(), cmd) != nil { // what is refused must not fill the log, but this node may lag
-		st, _, err := r.job(name)
+		st, _, err := job(r, name)
 		if err != nil {
 			return nil, err
 		}
@@ -101,34 +102,34 @@ func (r *Request) AskRun(name string, body apitypes.RunRequest) (*apitypes.Run, 
 }
 
 // ChangeJob is "stop", "pause" or "resume".
-func (r *Request) ChangeJob(name, verb string, body apitypes.JobRequest) (*apitypes.Change, error) {
-	_, j, err := r.job(name)
+func ChangeJob(r *ops.Request, name, verb string, body apitypes.JobRequest) (*apitypes.Change, error) {
+	_, j, err := job(r, name)
 	if err != nil {
 		return nil, err
 	}
-	ch := Change{Object: name}
+	ch := ops.Change{Object: name}
 	switch {
 	case verb == "stop" && body.Run != 0:
 		ch.Text, ch.Already = fmt.Sprintf("run %d of job %s is stopped", body.Run, name), fmt.Sprintf("run %d of job %s has already finished", body.Run, name)
 	case verb == "stop":
 		ch.Text, ch.Already = fmt.Sprintf("job %s: %s stopped", name, plain.Count(len(j.Active)+len(j.Waiting), "run")), "job "+name+" has no run to stop"
 	case verb == "resume":
-		return r.record(name, "job "+name+" is resumed", state.Command{SetJob: &state.SetJob{Job: name}})
+		return r.Record(name, "job "+name+" is resumed", state.Command{SetJob: &state.SetJob{Job: name}})
 	case verb != "pause":
 		return nil, apitypes.Errorf(apitypes.NoSuch, "the action for a job must be stop, pause or resume, not %.40q", verb)
 	case !body.Until.IsZero() && body.Until.Before(time.Now()):
 		return nil, apitypes.Errorf(apitypes.BadRequest, "%s is in the past, so nothing was paused", body.Until.UTC().Format(time.RFC3339))
 	default:
 		set := &state.SetJob{Job: name, Pause: true, Until: max(body.Until.Unix(), 0), Reason: plain.Line(body.Reason, 200)}
-		return r.record(name, "job "+name+" is paused; active runs continue", state.Command{SetJob: set})
+		return r.Record(name, "job "+name+" is paused; active runs continue", state.Command{SetJob: set})
 	}
 	ch.Verb, ch.Commands = guard.Record, []state.Command{{StopRuns: &state.StopRuns{Job: name, Run: body.Run}}}
 	return r.Submit(ch)
 }
 
 // RunOutput is what an attempt has printed from an offset on. If its node does not have that, it is the end that the record has.
-func (r *Request) RunOutput(name string, token uint64, offset int64) (*apitypes.RunOutput, error) {
-	_, j, err := r.job(name)
+func RunOutput(r *ops.Request, name string, token uint64, offset int64) (*apitypes.RunOutput, error) {
+	_, j, err := job(r, name)
 	if err != nil {
 		return nil, err
 	}

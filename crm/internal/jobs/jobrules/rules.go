@@ -1,4 +1,5 @@
-package rules
+// Package jobrules contains the rules that check a proposed change for its effect on jobs and locks. It performs no I/O.
+package jobrules
 
 import (
 	"slices"

@@ -1,4 +1,5 @@
-package daemon
+// Package jobservice is the daemon's service that schedules jobs on the leader and runs this node's attempts.
+package jobservice
 
 import (
 	"context"
@@ -21,36 +22,36 @@ const (
 	askLimit   = 400 * time.Millisecond
 )
 
-// jobService schedules jobs on the leader and runs this node's attempts.
-type jobService struct {
+// Service schedules jobs on the leader and runs this node's attempts.
+type Service struct {
 	local.Node
-	holdLease        func(context.Context) (release func(), ok bool) // of the watchdog
-	stateDir         string
-	runDir           string
-	secret           func(name string) (string, error)
-	leadership       func() *local.Leadership
-	order            local.OrderFunc
-	peer             local.PeerFunc
-	proposeWithRetry local.ProposeFunc
+	HoldLease        func(context.Context) (release func(), ok bool) // of the watchdog
+	StateDir         string
+	RunDir           string
+	Secret           func(name string) (string, error)
+	Leadership       func() *local.Leadership
+	Order            local.OrderFunc
+	Peer             local.PeerFunc
+	ProposeWithRetry local.ProposeFunc
 
-	runs *runner.Runner // set before the API is served
+	Runs *runner.Runner // set before the API is served
 }
 
-// runScheduler orders the runs of jobs while this node leads.
-func (s *jobService) runScheduler(ctx context.Context) {
+// RunScheduler orders the runs of jobs while this node leads.
+func (s *Service) RunScheduler(ctx context.Context) {
 	var plans scheduler.Scheduler
 	var clock scheduler.Clock
 	var compared time.Time
 	for term := uint64(0); ctx.Err() == nil; {
 		changed := s.Machine.Applied()
 		var wake <-chan time.Time
-		if led := s.leadership(); led != nil && len(s.Machine.State().Jobs.Jobs) > 0 {
+		if led := s.Leadership(); led != nil && len(s.Machine.State().Jobs.Jobs) > 0 {
 			if now := time.Now(); term != led.Term || now.Sub(compared) > clockCheck || jumped(compared, now) {
 				term, compared, clock = led.Term, now, s.compareClocks(ctx)
 				continue
 			}
 			cmd, next := plans.Plan(s.Machine.State(), led.Decision, time.Now(), clock)
-			if cmd != nil && s.order(ctx, led.Term, *cmd) {
+			if cmd != nil && s.Order(ctx, led.Term, *cmd) {
 				continue
 			}
 			pause := clockLook
@@ -75,14 +76,14 @@ func jumped(from, to time.Time) bool {
 }
 
 // compareClocks asks the members for their time. One that does not answer at once does not count.
-func (s *jobService) compareClocks(ctx context.Context) scheduler.Clock {
+func (s *Service) compareClocks(ctx context.Context) scheduler.Clock {
 	ctx, cancel := context.WithTimeout(ctx, askLimit)
 	defer cancel()
 	var asking sync.WaitGroup
 	var mu sync.Mutex
 	st, ahead := s.Machine.State(), map[string]time.Duration{}
 	for name, n := range st.Nodes {
-		client, err := s.peer(name)
+		client, err := s.Peer(name)
 		if name == s.Name || n.Phase != state.PhaseMember || err != nil {
 			continue
 		}
@@ -99,17 +100,17 @@ func (s *jobService) compareClocks(ctx context.Context) scheduler.Clock {
 	return scheduler.Agree(s.Name, time.Now(), ahead, time.UnixMilli(st.Jobs.Clock))
 }
 
-// newRunner returns the runner for this node's attempts.
-func (s *jobService) newRunner() *runner.Runner {
+// NewRunner returns the runner for this node's attempts.
+func (s *Service) NewRunner() *runner.Runner {
 	return runner.New(runner.Config{
-		Node: s.Name, RunDir: filepath.Join(s.runDir, "attempts"), OutputDir: filepath.Join(s.stateDir, "runs"),
-		Secret: s.secret, Report: s.reportRun, Log: s.Log.Named("jobs"),
+		Node: s.Name, RunDir: filepath.Join(s.RunDir, "attempts"), OutputDir: filepath.Join(s.StateDir, "runs"),
+		Secret: s.Secret, Report: s.reportRun, Log: s.Log.Named("jobs"),
 	})
 }
 
-// runRunner hands each new book to the runner, from this daemon's join on.
-func (s *jobService) runRunner(ctx context.Context) {
-	defer s.runs.Close()
+// RunRunner hands each new book to the runner, from this daemon's join on.
+func (s *Service) RunRunner(ctx context.Context) {
+	defer s.Runs.Close()
 	if s.Machine.Await(ctx, func(*state.State) bool { return s.Joined() }) != nil {
 		return
 	}
@@ -126,39 +127,39 @@ func (s *jobService) runRunner(ctx context.Context) {
 }
 
 // syncRuns returns false if this node has attempts, and has waited in vain for a watchdog lease.
-func (s *jobService) syncRuns(ctx context.Context, boot uint64) bool {
+func (s *Service) syncRuns(ctx context.Context, boot uint64) bool {
 	st := s.Machine.State()
 	if len(st.Jobs.On(s.Name)) > 0 {
-		release, ok := s.holdLease(ctx)
+		release, ok := s.HoldLease(ctx)
 		if !ok {
 			return false
 		}
 		defer release()
 		st = s.Machine.State()
 	}
-	s.runs.Sync(st.Jobs, boot, st.UnusableTickets()...)
+	s.Runs.Sync(st.Jobs, boot, st.UnusableTickets()...)
 	return true
 }
 
 // reportRun returns when the log no longer has an attempt as running, or ctx ends.
-func (s *jobService) reportRun(ctx context.Context, token uint64, end jobstate.End) {
-	s.ReportEnd(ctx, s.proposeWithRetry, token, end, func(r jobstate.Report) state.Command { return state.Command{RunEnded: &r} })
+func (s *Service) reportRun(ctx context.Context, token uint64, end jobstate.End) {
+	s.ReportEnd(ctx, s.ProposeWithRetry, token, end, func(r jobstate.Report) state.Command { return state.Command{RunEnded: &r} })
 }
 
-// endRuns ends this node's attempts without waiting for them.
-func (s *jobService) endRuns(why string) {
+// EndRuns ends this node's attempts without waiting for them.
+func (s *Service) EndRuns(why string) {
 	ended, cancel := context.WithCancel(context.Background())
 	cancel()
-	s.runs.EndAll(ended, why)
+	s.Runs.EndAll(ended, why)
 }
 
 // RunOutput asks a member for an attempt's output.
-func (s *jobService) RunOutput(ctx context.Context, node, job string, token uint64, offset int64) (*apitypes.RunOutput, error) {
+func (s *Service) RunOutput(ctx context.Context, node, job string, token uint64, offset int64) (*apitypes.RunOutput, error) {
 	if node == s.Name {
-		data, from := runner.Read(s.runs.OutputDir, token, offset)
+		data, from := runner.Read(s.Runs.OutputDir, token, offset)
 		return &apitypes.RunOutput{Data: data, Offset: from}, nil
 	}
-	return local.OutputOf(ctx, s.peer, node, func(ctx context.Context, c *api.Client) (*apitypes.RunOutput, error) {
+	return local.OutputOf(ctx, s.Peer, node, func(ctx context.Context, c *api.Client) (*apitypes.RunOutput, error) {
 		return c.RunOutput(ctx, job, token, offset)
 	})
 }

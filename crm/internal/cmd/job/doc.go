@@ -1,3 +1,0 @@
-// Package job implements "crm job", which lists scheduled jobs and their runs, starts runs, and shows their
-// output.
-package job

@@ -1,0 +1,2 @@
+// Package jobops carries out the API requests about jobs.
+package jobops
