@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
-	"github.com/holdfast-ha/holdfast/crm/internal/change/ops"
+	"github.com/holdfast-ha/holdfast/crm/internal/fleet/fleetops"
 	"github.com/holdfast-ha/holdfast/crm/internal/fleet/remoteexec"
 )
 
@@ -54,7 +54,7 @@ type patientBody struct {
 
 // Read outwaits a sender that another node holds up.
 func (b patientBody) Read(p []byte) (int, error) {
-	_ = b.control.SetReadDeadline(time.Now().Add(3 * ops.StallLimit)) // a reader without deadlines waits
+	_ = b.control.SetReadDeadline(time.Now().Add(3 * fleetops.StallLimit)) // a reader without deadlines waits
 	defer func() { _ = b.control.SetReadDeadline(time.Time{}) }()
 	return b.Reader.Read(p)
 }

@@ -6,6 +6,7 @@ import (
 	"net/url"
 
 	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
+	"github.com/holdfast-ha/holdfast/crm/internal/fleet/fleetops"
 )
 
 // Files has the nodes compare the files of the configuration now.
@@ -39,7 +40,7 @@ func (c *Client) Deliver(ctx context.Context, req apitypes.DeliveryRequest) (*ap
 }
 
 func (s *Server) getFileDifference(r *http.Request) (any, error) {
-	return s.request(r).CompareFile(apitypes.FileRequest{Path: r.URL.Query().Get("path"), Node: r.URL.Query().Get("node")})
+	return fleetops.CompareFile(s.request(r), apitypes.FileRequest{Path: r.URL.Query().Get("path"), Node: r.URL.Query().Get("node")})
 }
 
 func (s *Server) postSecret(r *http.Request, body apitypes.SecretRequest) (any, error) {

@@ -7,6 +7,7 @@ import (
 	"net/url"
 
 	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
+	"github.com/holdfast-ha/holdfast/crm/internal/fleet/fleetops"
 )
 
 func (s *Server) getRollOutput(r *http.Request) (any, error) {
@@ -14,11 +15,11 @@ func (s *Server) getRollOutput(r *http.Request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	return s.request(r).RollOutput(r.PathValue("node"), int64(offset))
+	return fleetops.RollOutput(s.request(r), r.PathValue("node"), int64(offset))
 }
 
 func (s *Server) postRoll(r *http.Request, body apitypes.SteerRequest) (any, error) {
-	return s.request(r).SteerRoll(r.PathValue("verb"), body)
+	return fleetops.SteerRoll(s.request(r), r.PathValue("verb"), body)
 }
 
 // PlanRoll says in which order a roll would take its nodes, and what each would move or wait for now.

@@ -7,6 +7,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/access/grant"
 	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
 	"github.com/holdfast-ha/holdfast/crm/internal/change/ops"
+	"github.com/holdfast-ha/holdfast/crm/internal/fleet/fleetops"
 	"github.com/holdfast-ha/holdfast/crm/internal/fleet/remoteexec"
 	"github.com/holdfast-ha/holdfast/crm/internal/jobs/jobops"
 	"github.com/holdfast-ha/holdfast/crm/internal/observe/timeline"
@@ -105,17 +106,17 @@ func (s *Server) table() []route {
 		{"POST /v1/exec", errands.by(s.execNeed), func(w http.ResponseWriter, r *http.Request) { s.postErrand(w, r, new(remoteexec.Run), nil) }},
 		{"POST /v1/exec/get", errands, func(w http.ResponseWriter, r *http.Request) { s.postErrand(w, r, new(remoteexec.Get), nil) }},
 		{"POST /v1/exec/put", errands.withContent(remoteexec.MaxFile), s.postFile},
-		{"POST /v1/roll", configure.withDryRun(), s.answer(posted(s, (*ops.Request).StartRoll))},
-		{"GET /v1/roll", look, s.answer(bare(s, (*ops.Request).Roll))},
-		{"GET /v1/rollout", look, s.answer(bare(s, (*ops.Request).Rollout))},
+		{"POST /v1/roll", configure.withDryRun(), s.answer(posted(s, fleetops.StartRoll))},
+		{"GET /v1/roll", look, s.answer(bare(s, fleetops.Roll))},
+		{"GET /v1/rollout", look, s.answer(bare(s, fleetops.Rollout))},
 		{"GET /v1/roll/output/{node}", configure.orMember(), s.answer(s.getRollOutput)},
 		{"POST /v1/roll/{verb}", configure, s.answer(withBody(s.postRoll))},
-		{"GET /v1/files", look, s.answer(bare(s, (*ops.Request).Files))},
+		{"GET /v1/files", look, s.answer(bare(s, fleetops.Files))},
 		{"GET /v1/files/difference", configure, s.answer(s.getFileDifference)},
-		{"POST /v1/files/repair", configure, s.answer(posted(s, (*ops.Request).RepairFile))},
+		{"POST /v1/files/repair", configure, s.answer(posted(s, fleetops.RepairFile))},
 		{"GET /v1/secrets", configure, s.answer(bare(s, (*ops.Request).Secrets))},
 		{"POST /v1/secrets/{secret}", configure, s.answer(withBody(s.postSecret))},
-		{"POST /v1/delivery", all.orMember(), s.answer(posted(s, (*ops.Request).Deliver))},
+		{"POST /v1/delivery", all.orMember(), s.answer(posted(s, fleetops.Deliver))},
 		{"GET /v1/figures", look, s.answer(s.getFigures)},
 		{"GET /v1/figures/latest", look, s.answer(s.getLatestFigures)},
 		{"GET /v1/metrics", look, s.answer(s.getMetrics)},

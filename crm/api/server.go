@@ -17,6 +17,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/access/refusals"
 	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
 	"github.com/holdfast-ha/holdfast/crm/internal/change/ops"
+	"github.com/holdfast-ha/holdfast/crm/internal/fleet/fleetops"
 	"github.com/holdfast-ha/holdfast/crm/internal/language/limits"
 	"github.com/holdfast-ha/holdfast/crm/internal/node/backend"
 	"github.com/holdfast-ha/holdfast/crm/internal/observe/health"
@@ -35,7 +36,7 @@ type Server struct {
 	service
 	backend ExtendedBackend
 	ops     *ops.Service
-	errands *ops.Errands
+	errands *fleetops.Errands
 	health  health.Reporter
 	teller  *Teller
 }
@@ -46,7 +47,7 @@ func NewServer(b Backend, log hclog.Logger) *Server {
 	s.member, s.rights, s.changed, s.refusals = s.kindOfMember, s.RightsOf, b.Changed, ops.OpenAudit(b, log)
 	s.open(b.Self(), s.table(), log)
 	s.ops = ops.New(s.backend, log, s.refusals, s.ended)
-	s.errands = ops.NewErrands(s.ops, askMember)
+	s.errands = fleetops.NewErrands(s.ops, askMember)
 	return s
 }
 

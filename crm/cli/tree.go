@@ -6,16 +6,16 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/configure"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/console"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/drill"
-	"github.com/holdfast-ha/holdfast/crm/internal/cmd/files"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/inspect"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/keys"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/lock"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/operate"
-	"github.com/holdfast-ha/holdfast/crm/internal/cmd/remote"
-	"github.com/holdfast-ha/holdfast/crm/internal/cmd/rolling"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/setup"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/site"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/try"
+	"github.com/holdfast-ha/holdfast/crm/internal/fleet/filecmd"
+	"github.com/holdfast-ha/holdfast/crm/internal/fleet/remotecmd"
+	"github.com/holdfast-ha/holdfast/crm/internal/fleet/rollcmd"
 	"github.com/holdfast-ha/holdfast/crm/internal/jobs/jobcmd"
 	"github.com/holdfast-ha/holdfast/crm/internal/service/db/dbcmd"
 	"github.com/holdfast-ha/holdfast/crm/internal/service/lb/lbcmd"
@@ -61,13 +61,13 @@ func tasks() []task {
 			{"drill", drill.Drill},
 		}},
 		{"Work on several nodes", []command{
-			{"run", remote.Run},
-			{"cp", remote.Copy},
-			{"get", remote.Get},
-			{"diff", remote.Diff},
-			{"file", files.File},
-			{"secret", files.Secret},
-			{"roll", rolling.Roll},
+			{"run", remotecmd.Run},
+			{"cp", remotecmd.Copy},
+			{"get", remotecmd.Get},
+			{"diff", remotecmd.Diff},
+			{"file", filecmd.File},
+			{"secret", filecmd.Secret},
+			{"roll", rollcmd.Roll},
 		}},
 		{"Serve applications", []command{
 			{"kv", keys.KV},

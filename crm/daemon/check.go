@@ -18,6 +18,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/change/precheck"
 	"github.com/holdfast-ha/holdfast/crm/internal/finding"
 	"github.com/holdfast-ha/holdfast/crm/internal/fleet/delivery"
+	"github.com/holdfast-ha/holdfast/crm/internal/fleet/filecheck"
 	"github.com/holdfast-ha/holdfast/crm/internal/jobs/jobcheck"
 	"github.com/holdfast-ha/holdfast/crm/internal/service/lb/lbcheck"
 	"github.com/holdfast-ha/holdfast/crm/state"
@@ -130,7 +131,7 @@ var featureAnswers = map[precheck.Kind]func(context.Context, precheck.Machine, p
 	precheck.AskFirewall: lbcheck.ExamineFirewall,
 	precheck.AskPorts:    lbcheck.TakenPorts,
 	precheck.AskJob:      jobcheck.JobLacks,
-	precheck.AskFile:     precheck.TryFile,
+	precheck.AskFile:     filecheck.TryFile,
 }
 
 func (c Config) secretsDir() string { return filepath.Join(c.StateDir, "secrets") }

@@ -365,7 +365,7 @@ func (d *Daemon) startLoops(ctx context.Context, ready func()) {
 	start(
 		d.runController, d.runJoin, d.runExecutor, d.results.run, d.runFenceLoop, d.excuseDeparted, d.runFenceTests, d.settings.run, d.alerts.run, d.runKeys,
 		d.history.run, d.quorumEvents.run, d.runLinkFaults, d.scans.run, d.readiness.run, d.firewall.Run, d.balancing.Join, d.addresses.announceAfterSplits,
-		d.addresses.announceAfterDoubts, d.runFenceLogins, d.pings.run, databaseCluster{d}.reportDRBD, d.watchDRBDRestores, d.jobs.RunScheduler, d.jobs.RunRunner, d.rolls.run, d.files.run,
+		d.addresses.announceAfterDoubts, d.runFenceLogins, d.pings.run, databaseCluster{d}.reportDRBD, d.watchDRBDRestores, d.jobs.RunScheduler, d.jobs.RunRunner, d.rolls.Run, d.files.Run,
 		d.standalone.run, d.followWitness, d.shareClients, d.replication.Run, d.sites.Run, d.metrics.run, d.runFenceMetadata, d.coordination.runReserve, d.coordination.checkCertificates,
 	)
 }

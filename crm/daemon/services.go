@@ -11,6 +11,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/change/ops"
 	"github.com/holdfast-ha/holdfast/crm/internal/change/outlook"
 	"github.com/holdfast-ha/holdfast/crm/internal/change/precheck"
+	"github.com/holdfast-ha/holdfast/crm/internal/fleet/fleetservice"
 	"github.com/holdfast-ha/holdfast/crm/internal/jobs/jobservice"
 	"github.com/holdfast-ha/holdfast/crm/internal/node/backend"
 	"github.com/holdfast-ha/holdfast/crm/internal/node/local"
@@ -25,9 +26,9 @@ import (
 // services are the daemon's features other than membership, fencing and the controller.
 // Each service owns its loops and data, and lists its dependencies as fields.
 type services struct {
-	files        *fileService
+	files        *fleetservice.Files
 	jobs         *jobservice.Service
-	rolls        *rollService
+	rolls        *fleetservice.Rolls
 	metrics      *metricsService
 	telemetry    *telemetry.Registry
 	coordination *storeService
@@ -58,16 +59,16 @@ func (d *Daemon) local() local.Node {
 func (d *Daemon) newServices() {
 	node := d.local()
 	checker := func() precheck.Machine { return d.cfg.machine(d.name, d.agents.Lookup) }
-	d.files = newFiles(node, d.cfg.delivery(d.name), d.secret, d.Cluster, d.peer, d.proposeOnce)
+	d.files = fleetservice.NewFiles(node, d.cfg.delivery(d.name), d.secret, d.Cluster, d.peer, d.proposeOnce)
 	d.jobs = &jobservice.Service{
 		HoldLease: d.lease.hold,
 		Node:      node, StateDir: d.cfg.StateDir, RunDir: d.cfg.RunDir, Secret: d.secret, Leadership: d.led.Load,
 		Order: d.order, Peer: d.peer, ProposeWithRetry: d.proposeWithRetry,
 	}
-	d.rolls = &rollService{
-		Node: node, stateDir: d.cfg.StateDir, runDir: d.cfg.RunDir, cluster: d.Cluster, leadership: d.led.Load,
-		order: d.order, peer: d.peer, proposeWithRetry: d.proposeWithRetry, locks: d.locks.HeldOn, ownsMachine: d.cfg.RunDir == DefaultConfig().RunDir,
-		settle: func(ctx context.Context, f func(*inquiry.Answers)) { ops.Settle(ctx, d, f) },
+	d.rolls = &fleetservice.Rolls{
+		Node: node, StateDir: d.cfg.StateDir, RunDir: d.cfg.RunDir, Cluster: d.Cluster, Leadership: d.led.Load,
+		Order: d.order, Peer: d.peer, ProposeWithRetry: d.proposeWithRetry, Locks: d.locks.HeldOn, OwnsMachine: d.cfg.RunDir == DefaultConfig().RunDir,
+		Settle: func(ctx context.Context, f func(*inquiry.Answers)) { ops.Settle(ctx, d, f) },
 	}
 	d.replication = &dbservice.Service{Node: node, Restored: d.agents.restored, Peer: d.peer, Agents: map[string]dbservice.Agent{
 		"postgres": d.agents.databases, "mariadb": d.agents.mariadb, "mysql": d.agents.mysql, "redis": d.agents.redis,
@@ -108,7 +109,7 @@ func (d *Daemon) newServices() {
 		firewall: d.firewall, borrowed: d.borrowed, leftAlone: d.leftAlone, proposeOnce: d.proposeOnce, publishFaults: d.publishFaults,
 	}
 	guard := commandGuard{Node: node, scans: d.scans, exec: func() *executor.Executor { return d.exec }, decision: d.Decision}
-	d.rolls.guard, d.files.disk.Guard = guard.begin, guard.begin
+	d.rolls.Guard, d.files.Disk.Guard = guard.begin, guard.begin
 	d.results = &resultService{Node: node, propose: d.Propose, scans: d.scans, balancing: d.balancing, reports: make(chan reported)}
 	d.settings = &settingsService{Node: node, member: d.member, collector: d.cfg.Collector, systemd: d.agents.systemd, process: d.agents.process}
 	d.readdress = &readdress.Service{Net: d.net, Member: d.member}

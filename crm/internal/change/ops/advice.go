@@ -138,7 +138,7 @@ func (h *rehearsal) try(r *Request, words []string, score string) (err error) {
 // rehearse is Submit for a rehearsal.
 func (r *Request) rehearse(ch Change) (*apitypes.Change, error) {
 	ch.Unasked = true
-	p, verdict, err := r.judge(r.Backend.State(), ch, &inquiry.Answers{})
+	p, verdict, err := r.Judge(r.Backend.State(), ch, &inquiry.Answers{})
 	if err != nil {
 		return nil, err
 	}

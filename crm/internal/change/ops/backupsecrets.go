@@ -38,15 +38,15 @@ func (r *Request) BackupWithSecrets() (*apitypes.Backup, error) {
 		}
 	}
 	b.OmittedSecrets = slices.DeleteFunc(b.OmittedSecrets, func(name string) bool { return b.Secrets[name] != nil })
-	r.log.Info("exported the secrets for a backup", "author", r.By, "count", len(b.Secrets))
+	r.Log.Info("exported the secrets for a backup", "author", r.By, "count", len(b.Secrets))
 	return b, nil
 }
 
 // commonValue returns a manually installed secret only if all nodes report the same value, because a restore
 // distributes that value to all nodes.
 func (r *Request) commonValue(st *state.State, name string) (value []byte) {
-	for i, d := range r.deliver(st, mapkeys.Sorted(st.Nodes), apitypes.DeliveryRequest{Verb: apitypes.DeliveryReveal, Name: name}) {
-		if d.err != nil || i > 0 && !bytes.Equal(value, d.Value) {
+	for i, d := range r.Deliver(st, mapkeys.Sorted(st.Nodes), apitypes.DeliveryRequest{Verb: apitypes.DeliveryReveal, Name: name}) {
+		if d.Err != nil || i > 0 && !bytes.Equal(value, d.Value) {
 			return nil
 		}
 		value = d.Value

@@ -238,7 +238,7 @@ func (s *Service) writeDue(ctx context.Context, key apitypes.Attribute, w *delay
 	case err != nil && mayPass(err):
 		return delayedRetry
 	case err != nil:
-		s.log.Warn("a delayed change of an attribute failed", "node", a.Node, "attribute", a.Name, "error", err)
+		s.Log.Warn("a delayed change of an attribute failed", "node", a.Node, "attribute", a.Name, "error", err)
 	}
 	if d.overdue = false; !sameValue(w.latest.Value, a.Value) { // it changed again during the write
 		return w.latest.Delay()
@@ -268,7 +268,7 @@ func (s *Service) writeAttribute(ctx context.Context, a apitypes.Attribute, by s
 	case out.Refused != nil:
 		return apitypes.FromRefusal(out.Refused)
 	}
-	s.log.Info("changed", "author", by, "what", text)
+	s.Log.Info("changed", "author", by, "what", text)
 	return nil
 }
 

@@ -120,7 +120,7 @@ func (r *Request) Recover(req apitypes.RecoverRequest) (*apitypes.Recovery, erro
 			cmd.Receipts = append(cmd.Receipts, receipt)
 		}
 	}
-	r.log.Warn("recovering the cluster without quorum", "author", who, "account", cmd.Account)
+	r.Log.Warn("recovering the cluster without quorum", "author", who, "account", cmd.Account)
 	if err := r.Backend.Recover(ctx, req.Off, state.Command{By: who, Recovered: &cmd}); err != nil {
 		return nil, unsafe(MayLoseChanges, "", "nothing was recovered: %v", err)
 	}
@@ -146,7 +146,7 @@ func (r *Request) Leave(giveUp bool) (*apitypes.Change, error) {
 		if err := by(r.Ctx); err != nil {
 			return nil, err
 		}
-		r.log.Info("this node left the cluster", "author", r.By)
+		r.Log.Info("this node left the cluster", "author", r.By)
 		return &apitypes.Change{Changed: true, Text: "node " + self + " left the cluster", Object: self, Notes: notes}, nil
 	}
 	if giveUp { // of the configuration of the others nothing is known
@@ -154,7 +154,7 @@ func (r *Request) Leave(giveUp bool) (*apitypes.Change, error) {
 	}
 	if st := r.Backend.State(); r.Backend.Cluster().Quorum && st.Nodes[self] != nil {
 		standby := ofNodes(guard.Leave, self, false, "", state.Command{SetNode: &state.SetNode{Node: self, Standby: new(true)}})
-		if _, _, err := r.judge(st, standby, &inquiry.Answers{}); err != nil {
+		if _, _, err := r.Judge(st, standby, &inquiry.Answers{}); err != nil {
 			refusal := apitypes.AsError(err)
 			if len(refusal.Findings) > 0 {
 				refusal.Message = refusal.Findings[0].Text + " (to leave anyway, first run: crm node standby -F " + self + ")"

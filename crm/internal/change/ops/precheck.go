@@ -17,6 +17,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/change/inquiry"
 	"github.com/holdfast-ha/holdfast/crm/internal/change/precheck"
 	"github.com/holdfast-ha/holdfast/crm/internal/finding"
+	"github.com/holdfast-ha/holdfast/crm/internal/fleet/filecheck"
 	"github.com/holdfast-ha/holdfast/crm/internal/jobs/jobcheck"
 	"github.com/holdfast-ha/holdfast/crm/internal/jobs/jobstate"
 	"github.com/holdfast-ha/holdfast/crm/internal/node/backend"
@@ -67,7 +68,7 @@ func (s *Service) precheck(ctx context.Context, c *candidate, set config.Set, de
 	jobcheck.AskForJobs(round, jobs, dec.Jobs, dec.Files)
 	round.AskForWatchdog(dec.Cluster.Watchdog)
 	round.AskForDaemonPorts(dec.Cluster, s.Backend.Cluster().Addresses())
-	round.AskForFiles(st.FileSpecs(), dec.Files, s.Backend.Cluster().Addresses(), c.Secrets, s.Backend.Cluster().Format)
+	filecheck.AskForFiles(round, st.FileSpecs(), dec.Files, s.Backend.Cluster().Addresses(), c.Secrets, s.Backend.Cluster().Format)
 	round.Suppose(s.toMakeUp(c, dec), c.Secrets)
 	var silent map[string]string
 	s.settle(ctx, &inquiry.Answers{}, func(a *inquiry.Answers) { silent = a.Put(round, inquiry.LongLimit) })

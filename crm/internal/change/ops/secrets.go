@@ -28,7 +28,7 @@ const SecretInUse finding.Code = "secret-in-use"
 // Secrets lists those that the cluster carries, that a node has a file of, or that the configuration names.
 func (r *Request) Secrets() ([]apitypes.Secret, error) {
 	st, _ := backend.Fresh(r.Ctx, r.Backend)
-	answers := r.deliver(st, mapkeys.Sorted(st.Nodes), apitypes.DeliveryRequest{Verb: apitypes.DeliveryLook})
+	answers := r.Deliver(st, mapkeys.Sorted(st.Nodes), apitypes.DeliveryRequest{Verb: apitypes.DeliveryLook})
 	used := usedSecrets(r.decodeInForce())
 	names := slices.Clone(used)
 	for _, d := range answers {
@@ -40,9 +40,9 @@ func (r *Request) Secrets() ([]apitypes.Secret, error) {
 		if carried := st.Deliveries.Secrets[name]; carried.ID != "" {
 			s.Carried, s.By, s.At = true, carried.By, lookup.Time(carried.At)
 		}
-		s.Nodes = lists.Map(answers, func(d delivered) apitypes.Copy {
-			c := d.copyOf(name)
-			if d.err == nil {
+		s.Nodes = lists.Map(answers, func(d Delivered) apitypes.Copy {
+			c := d.CopyOf(name)
+			if d.Err == nil {
 				c.State = cmp.Or(d.Secrets[name], apitypes.CopyMissing)
 			}
 			return c
@@ -112,13 +112,13 @@ func (r *Request) carrySecret(name string, value []byte, text string) (*apitypes
 				return nil, err
 			}
 			st := r.Backend.State()
-			for _, d := range r.deliver(st, mapkeys.Sorted(st.Nodes), apitypes.DeliveryRequest{Verb: apitypes.DeliveryLook}) {
-				if c := d.copyOf(name); c.State != apitypes.CopyOK {
-					answer.Notes = append(answer.Notes, d.node+": "+c.Why)
+			for _, d := range r.Deliver(st, mapkeys.Sorted(st.Nodes), apitypes.DeliveryRequest{Verb: apitypes.DeliveryLook}) {
+				if c := d.CopyOf(name); c.State != apitypes.CopyOK {
+					answer.Notes = append(answer.Notes, d.Node+": "+c.Why)
 				}
 				for _, f := range st.Deliveries.Files {
-					if c := d.copyOf(f.Path); c.Faulty() && slices.Contains(f.Secrets, name) {
-						answer.Notes = append(answer.Notes, d.node+": "+f.Path+" is not using the new value: "+c.Why)
+					if c := d.CopyOf(f.Path); c.Faulty() && slices.Contains(f.Secrets, name) {
+						answer.Notes = append(answer.Notes, d.Node+": "+f.Path+" is not using the new value: "+c.Why)
 					}
 				}
 			}
@@ -132,11 +132,11 @@ func (r *Request) offer(id string, value []byte) error {
 		return err
 	}
 	st, holders := r.Backend.State(), 0
-	for _, d := range r.deliver(st, mapkeys.Sorted(st.Nodes), apitypes.DeliveryRequest{Verb: apitypes.DeliveryOffer, Name: id, Value: value}) {
-		if d.err == nil {
+	for _, d := range r.Deliver(st, mapkeys.Sorted(st.Nodes), apitypes.DeliveryRequest{Verb: apitypes.DeliveryOffer, Name: id, Value: value}) {
+		if d.Err == nil {
 			holders++
-		} else if d.err != errAway {
-			return apitypes.Errorf(apitypes.Unavailable, "%s did not accept the value, so nothing changes: %v", d.node, d.err)
+		} else if d.Err != errAway {
+			return apitypes.Errorf(apitypes.Unavailable, "%s did not accept the value, so nothing changes: %v", d.Node, d.Err)
 		}
 	}
 	if holders == 0 {
@@ -161,10 +161,10 @@ func (s *Service) toMakeUp(c *candidate, dec *config.Decoded) (names []string) {
 func (r *Request) makeUp(name string) error {
 	st := r.Backend.State()
 	var value []byte
-	for _, d := range r.deliver(st, mapkeys.Sorted(st.Nodes), apitypes.DeliveryRequest{Verb: apitypes.DeliveryReveal, Name: name}) {
+	for _, d := range r.Deliver(st, mapkeys.Sorted(st.Nodes), apitypes.DeliveryRequest{Verb: apitypes.DeliveryReveal, Name: name}) {
 		switch {
-		case d.err != nil && d.err != errAway:
-			return apitypes.Errorf(apitypes.Unavailable, "%s did not report whether it has the secret %s: %v", d.node, name, d.err)
+		case d.Err != nil && d.Err != errAway:
+			return apitypes.Errorf(apitypes.Unavailable, "%s did not report whether it has the secret %s: %v", d.Node, name, d.Err)
 		case len(d.Value) == 0:
 		case value != nil && !bytes.Equal(value, d.Value):
 			return apitypes.Errorf(apitypes.NotApplicable, "the secret %s differs between nodes: set a single value with 'crm secret set %[1]s'", name)

@@ -14,6 +14,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/fault"
 	"github.com/holdfast-ha/holdfast/crm/internal/finding"
 	"github.com/holdfast-ha/holdfast/crm/internal/fleet/delivery"
+	"github.com/holdfast-ha/holdfast/crm/internal/fleet/filecheck"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/internal/lists"
 	"github.com/holdfast-ha/holdfast/internal/mapkeys"
@@ -38,7 +39,7 @@ func (r *Request) checkSecret(name string, value []byte) error {
 		return nil
 	}
 	round := precheck.Changes(st, time.Now(), st.Config.Policy, st.Config.Policy)
-	round.AskForFiles(st.FileSpecs(), lists.Map(st.Deliveries.Files, func(f state.File) config.File { return config.File{Spec: f.Spec} }), c.Addresses(), values, c.Format)
+	filecheck.AskForFiles(round, st.FileSpecs(), lists.Map(st.Deliveries.Files, func(f state.File) config.File { return config.File{Spec: f.Spec} }), c.Addresses(), values, c.Format)
 	round.Suppose(nil, values)
 	var silent map[string]string
 	r.settle(r.Ctx, &inquiry.Answers{}, func(a *inquiry.Answers) { silent = a.Put(round, inquiry.LongLimit) })
@@ -53,8 +54,8 @@ func (r *Request) checkSecret(name string, value []byte) error {
 
 // fetchValue returns the secret value with an ID from any member, or nil.
 func (r *Request) fetchValue(st *state.State, id string) []byte {
-	for _, d := range r.deliver(st, mapkeys.Sorted(st.Nodes), apitypes.DeliveryRequest{Verb: apitypes.DeliveryFetch, Name: id}) {
-		if d.err == nil {
+	for _, d := range r.Deliver(st, mapkeys.Sorted(st.Nodes), apitypes.DeliveryRequest{Verb: apitypes.DeliveryFetch, Name: id}) {
+		if d.Err == nil {
 			return d.Value
 		}
 	}

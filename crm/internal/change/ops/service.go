@@ -36,7 +36,7 @@ type Service struct {
 	Trail   *audit.Trail
 
 	Backend backend.Extended
-	log     hclog.Logger
+	Log     hclog.Logger
 	book    *refusals.Book
 	ended   <-chan struct{}
 
@@ -52,7 +52,7 @@ type Service struct {
 // New makes the service of a node. Waits end when ended is closed.
 func New(b backend.Extended, log hclog.Logger, book *refusals.Book, ended <-chan struct{}) *Service {
 	trail := &audit.Trail{Node: b.Self(), Book: book, Log: log, Propose: b.Propose}
-	return &Service{Catalog: backend.NewCatalog(b.Agents()), Trail: trail, Backend: b, log: log, book: book, ended: ended, changing: make(chan struct{}, maxChanges), RunRequests: make(chan struct{}, maxAsking)}
+	return &Service{Catalog: backend.NewCatalog(b.Agents()), Trail: trail, Backend: b, Log: log, book: book, ended: ended, changing: make(chan struct{}, maxChanges), RunRequests: make(chan struct{}, maxAsking)}
 }
 
 // Close drops the changes of attributes whose delay is not over.

@@ -57,7 +57,7 @@ func (r *Request) SignIn(req apitypes.LinkRequest) (*apitypes.SignIn, error) {
 		return nil, err
 	}
 	out := &apitypes.SignIn{Name: p.Name, Role: r.RightsOf(p).Role, Expires: cred.Expires}
-	r.log.Info("session started", "for", p.Name, "role", out.Role, "until", cred.Expires)
+	r.Log.Info("session started", "for", p.Name, "role", out.Role, "until", cred.Expires)
 	if req.Bearer {
 		if out.Token, err = issuer.SignSession(p, cred); err == nil {
 			r.noteSession("token", out, r.RightsOf(p))

@@ -76,14 +76,14 @@ func (r *Request) submitOn(from *state.State, ch Change) (*apitypes.Change, erro
 		return r.unchanged(from, ch), nil
 	}
 	answers := &inquiry.Answers{}
-	p, verdict, err := r.judge(from, ch, answers)
+	p, verdict, err := r.Judge(from, ch, answers)
 	if err != nil {
 		return nil, err
 	}
 	notes, probed, err := r.probeReleased(ch, p, verdict)
 	if probed {
 		from = r.Backend.State()
-		p, verdict, err = r.judge(from, ch, answers)
+		p, verdict, err = r.Judge(from, ch, answers)
 	}
 	if err != nil {
 		return nil, err
@@ -111,8 +111,8 @@ func (r *Request) submitOn(from *state.State, ch Change) (*apitypes.Change, erro
 	return answer, nil
 }
 
-// judge previews a change on a state, and returns an error if the state or a rule refuses it.
-func (r *Request) judge(from *state.State, ch Change, answers *inquiry.Answers) (*preview.Preview, guard.Verdict, error) {
+// Judge previews a change on a state, and returns an error if the state or a rule refuses it.
+func (r *Request) Judge(from *state.State, ch Change, answers *inquiry.Answers) (*preview.Preview, guard.Verdict, error) {
 	p := &preview.Preview{World: r.World(), From: from}
 	if !r.DryRun && !guard.Judges(rules.All, ch.Verb) {
 		return p, nil, nil // the log judges it, which may know more than this node
@@ -169,7 +169,7 @@ func (r *Request) unchanged(st *state.State, ch Change) *apitypes.Change {
 	answer, cmd := &apitypes.Change{Index: st.Index, Version: st.Config.Version, Object: ch.Object, Text: ch.already()}, ch.last()
 	if ch.Unasked = true; ch.Verb.In(guard.Apply | guard.Restore) {
 		cmd = state.Command{SetCluster: &state.SetCluster{}} // with its old base it can not be imagined
-	} else if p, verdict, err := r.judge(st, ch, &inquiry.Answers{}); err == nil {
+	} else if p, verdict, err := r.Judge(st, ch, &inquiry.Answers{}); err == nil {
 		verdict.FillChange(answer)
 		answer.Partly = len(answer.Held) > 0 && managesSome(p, ch.Intent)
 	}
@@ -238,7 +238,7 @@ func (s *Service) Propose(ctx context.Context, cmd state.Command, foreseen *foll
 		return nil, apitypes.FromRefusal(out.Refused)
 	}
 	s.before.Put(out.Index, before)
-	s.log.Info("changed", "author", cmd.By, "what", text)
+	s.Log.Info("changed", "author", cmd.By, "what", text)
 	return &apitypes.Change{Changed: true, Index: out.Index, Version: out.Version, Text: text, Object: object}, nil
 }
 

@@ -53,7 +53,7 @@ func (r *Request) ChangeTicket(name, verb string, req apitypes.TicketRequest) (*
 func (r *Request) Switchover(sites backend.Sites, req apitypes.SwitchoverRequest) (*apitypes.SiteChange, error) {
 	return sites.Switchover(r.Ctx, r.By, req, r.DryRun, func(from *state.State, release *state.SetSite) error {
 		intent := guard.Intent{Verb: guard.Ticket, Force: req.Force, DryRun: r.DryRun}
-		_, _, err := r.judge(from, Change{Intent: intent, Commands: []state.Command{{SetSite: release}}}, &inquiry.Answers{})
+		_, _, err := r.Judge(from, Change{Intent: intent, Commands: []state.Command{{SetSite: release}}}, &inquiry.Answers{})
 		return err
 	})
 }

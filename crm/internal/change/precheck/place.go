@@ -58,7 +58,7 @@ func (v *Arrivals) Place(parts map[string]bool, node string) *Round {
 }
 
 // Unchecked tells of the checks that the node which was asked could not make, and of its firewall. They keep nothing from starting.
-func (r *Round) Unchecked() []string { return r.Remarks.findings().Texts() }
+func (r *Round) Unchecked() []string { return r.Remarks.Findings().Texts() }
 
 // ObstaclesOf are what would make a primitive's start fail on the node that was asked. What may only be
 // missing because another resource is not active there yet is none, and neither is a remark.

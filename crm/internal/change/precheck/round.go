@@ -35,15 +35,15 @@ type Round struct {
 	Now    time.Time
 
 	judges  []func() finding.List // of the questions other than validations, called once the answers are in
-	Remarks remarks
-	awaited map[string]bool // the resources for which the change brings a file
+	Remarks Remarks
+	Awaited map[string]bool // the resources for which the change brings a file
 }
 
 // NewRound returns a round without questions.
 func NewRound(st *state.State, now time.Time) *Round {
 	return &Round{
 		Questions: map[string][]Question{}, Cases: map[string]*Case{}, Places: map[string][]string{}, State: st, Now: now,
-		Remarks: remarks{}, awaited: map[string]bool{},
+		Remarks: Remarks{}, Awaited: map[string]bool{},
 	}
 }
 
@@ -233,7 +233,7 @@ func (r *Round) Findings(silent map[string]string) finding.List {
 	for _, judge := range r.judges {
 		out = append(out, judge()...)
 	}
-	out = r.beforeFiles(append(out, r.Remarks.findings()...))
+	out = r.beforeFiles(append(out, r.Remarks.Findings()...))
 	for _, node := range mapkeys.Sorted(silent) {
 		if about := r.resourcesAsked(node); len(about) > 0 {
 			out = append(out, NotAsked("could not check whether the node can run "+SomeNames(about)+": "+silent[node], node))
@@ -280,18 +280,18 @@ func OnNodes(nodes []string, f finding.Finding) finding.Finding {
 // SomeNames lists nodes, in a large cluster the first ones.
 func SomeNames(nodes []string) string { return plain.Few(nodes, 8) }
 
-// remarks are warnings, each with the nodes that it holds for.
-type remarks map[finding.Finding][]string
+// Remarks are warnings, each with the nodes that it holds for.
+type Remarks map[finding.Finding][]string
 
 // Note adds the reason of an answer, if it has one, to a warning that begins the sentence.
-func (rs remarks) Note(node string, a Answer, f finding.Finding) {
+func (rs Remarks) Note(node string, a Answer, f finding.Finding) {
 	if a.Reason != "" {
 		f.Code, f.Level, f.Text = a.Finding, finding.Warn, f.Text+a.Reason
 		rs[f] = append(rs[f], node)
 	}
 }
 
-func (rs remarks) findings() (out finding.List) {
+func (rs Remarks) Findings() (out finding.List) {
 	for _, f := range slices.SortedFunc(maps.Keys(rs), func(a, b finding.Finding) int {
 		return cmp.Or(strings.Compare(a.Text, b.Text), strings.Compare(a.Resource, b.Resource))
 	}) {
@@ -305,7 +305,7 @@ func (rs remarks) findings() (out finding.List) {
 func (r *Round) beforeFiles(found finding.List) (out finding.List) {
 	for _, f := range found {
 		switch {
-		case !r.awaited[f.Resource]:
+		case !r.Awaited[f.Resource]:
 		case f.Code == AgentRemark:
 			continue
 		case f.Level == finding.NeedsForce && slices.Contains([]finding.Code{ValidationFailed, AgentNotOnNode, CheckProgramMissing}, f.Code):

@@ -87,7 +87,7 @@ func (r *Round) unitTies() finding.List {
 	if r.After == nil {
 		return nil
 	}
-	ties, found := unitTiesOf(r.After), remarks{}
+	ties, found := unitTiesOf(r.After), Remarks{}
 	for name, c := range r.Cases {
 		for node, a := range c.Answers {
 			for _, f := range ties.judge(name, a) {
@@ -95,7 +95,7 @@ func (r *Round) unitTies() finding.List {
 			}
 		}
 	}
-	return found.findings()
+	return found.Findings()
 }
 
 // A plan takes a new resource for stopped. If its unit runs on several nodes, as under keepalived, the
@@ -104,10 +104,10 @@ func (r *Round) unitTies() finding.List {
 // askForActiveUnits asks about the units of new resources that are no part of a clone.
 func (r *Round) askForActiveUnits(after *policy.Config) {
 	const warning = " is active on all of these nodes, and would be stopped everywhere first; to keep %s running, stop the unit on the nodes that should not run it"
-	active, requires := remarks{}, static.InheritedMeta(after, "requires")
+	active, requires := Remarks{}, static.InheritedMeta(after, "requires")
 	deviceless := decide.FencingEnabled(after) && !static.HasFenceDevice(after)
 	r.Judge(func() finding.List { // a unit on one node is adopted, unless it waits for a resource that cannot start
-		return slices.DeleteFunc(active.findings(), func(f finding.Finding) bool {
+		return slices.DeleteFunc(active.Findings(), func(f finding.Finding) bool {
 			return f.Node != "" && (f.Level == finding.Warn || r.Cases[f.Resource].Alone)
 		})
 	})
@@ -157,9 +157,9 @@ func activeIn(dir string, q Question) Answer {
 
 // askForStopTimes asks about the units that are new, or whose stop timeout changes.
 func (r *Round) askForStopTimes(before, after *policy.Config) {
-	slow, enough := remarks{}, map[string]bool{} // enough: the resource's timeout suits some node
+	slow, enough := Remarks{}, map[string]bool{} // enough: the resource's timeout suits some node
 	r.Judge(func() finding.List {
-		return slices.DeleteFunc(slow.findings(), func(f finding.Finding) bool { return !enough[f.Resource] })
+		return slices.DeleteFunc(slow.Findings(), func(f finding.Finding) bool { return !enough[f.Resource] })
 	})
 	ruledOut := sync.OnceValue(func() func(resource, node string) bool {
 		next := *r.State

@@ -3,6 +3,7 @@ package rules
 import (
 	"github.com/holdfast-ha/holdfast/crm/internal/change/guard"
 	"github.com/holdfast-ha/holdfast/crm/internal/finding"
+	"github.com/holdfast-ha/holdfast/crm/internal/fleet/rollrules"
 	"github.com/holdfast-ha/holdfast/crm/internal/jobs/jobrules"
 	"github.com/holdfast-ha/holdfast/crm/internal/service/db/dbrules"
 	"github.com/holdfast-ha/holdfast/crm/internal/service/lb/lbrules"
@@ -18,8 +19,8 @@ var All = []guard.Rule{
 	DocumentOmitted,
 	RemoteNodeVotes,
 	SecondCopy,
-	RollStartsCopy,
-	RollNeedsStandby,
+	rollrules.RollStartsCopy,
+	rollrules.RollNeedsStandby,
 	SiteTicket,
 	AddressTaken,
 	AddressCutsOff,

@@ -11,7 +11,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/api"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/clicodes"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/console"
-	"github.com/holdfast-ha/holdfast/crm/internal/cmd/remote"
+	"github.com/holdfast-ha/holdfast/crm/internal/fleet/remotecmd"
 	"github.com/holdfast-ha/holdfast/internal/plain"
 )
 
@@ -20,7 +20,7 @@ func Cluster(app *console.App) *cobra.Command {
 	cmd := console.Noun("cluster", "Create, join, inspect and leave a cluster",
 		newClusterInit(app), newClusterAdd(app), newClusterJoin(app), newClusterStatus(app), newClusterLinks(app), newClusterToken(app), newClusterLeave(app), newClusterRemove(app), newClusterRekey(app),
 		newClusterAddress(app), newClusterRenumber(app), newClusterRecover(app), newClusterBackup(app), newClusterRestore(app), newClusterAdopt(app), newClusterStop(app),
-		remote.ClusterRun(app), remote.ClusterCopy(app), remote.ClusterDiff(app))
+		remotecmd.ClusterRun(app), remotecmd.ClusterCopy(app), remotecmd.ClusterDiff(app))
 	cmd.Example = "  crm cluster init prod --nodes n2,n3\n  crm cluster add n4"
 	return cmd
 }

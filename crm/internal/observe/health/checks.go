@@ -9,6 +9,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/decide"
 	"github.com/holdfast-ha/holdfast/crm/internal/fault"
 	"github.com/holdfast-ha/holdfast/crm/internal/finding"
+	"github.com/holdfast-ha/holdfast/crm/internal/fleet/fleethealth"
 	"github.com/holdfast-ha/holdfast/crm/internal/jobs/jobhealth"
 	"github.com/holdfast-ha/holdfast/crm/internal/observe/health/report"
 	"github.com/holdfast-ha/holdfast/crm/internal/service/db/dbhealth"
@@ -68,8 +69,8 @@ var checks = []func(*report.Builder){
 	spareAddresses,
 	fillingStore,
 	jobhealth.Check,
-	deliveries,
-	stoppedRoll,
+	fleethealth.Deliveries,
+	fleethealth.StoppedRoll,
 	lbhealth.AddressesWithoutVIP,
 	lbhealth.FailedServers,
 	degraded,

@@ -1,0 +1,2 @@
+// Package fleethealth checks the health of managed files and rolls.
+package fleethealth
