@@ -13,6 +13,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/observe/timeline"
 	"github.com/holdfast-ha/holdfast/crm/internal/service/db/dbops"
 	"github.com/holdfast-ha/holdfast/crm/internal/service/lb/lbops"
+	"github.com/holdfast-ha/holdfast/crm/internal/sites/siteops"
 )
 
 // table is the API of a node, with who may use each route.
@@ -95,7 +96,7 @@ func (s *Server) table() []route {
 		{"GET /v1/locks", look, s.answer(s.getLocks)},
 		{"POST /v1/locks", operate, s.answer(withBody(s.postLock))},
 		{"POST /v1/locks/{session}/{verb}", operate, s.answer(withBody(s.postClaim))},
-		{"GET /v1/tickets", look, s.answer(bare(s, (*ops.Request).Tickets))},
+		{"GET /v1/tickets", look, s.answer(bare(s, siteops.Tickets))},
 		{"POST /v1/tickets/{ticket}/{verb}", operate.withDryRun().by(ticketNeed), s.answer(s.once(withBody(s.postTicket)))},
 		{"GET /v1/jobs", look, s.answer(bare(s, jobops.Jobs))},
 		{"GET /v1/jobs/{job}", look, s.answer(s.getJob)},

@@ -6,6 +6,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
 	"github.com/holdfast-ha/holdfast/crm/internal/node/backend"
+	"github.com/holdfast-ha/holdfast/crm/internal/sites/siteops"
 	"github.com/holdfast-ha/holdfast/crm/internal/store/settings"
 )
 
@@ -83,7 +84,7 @@ func (s *Server) postSiteReport(r *http.Request, q apitypes.SiteQuestion) (any, 
 }
 
 func (s *Server) postSwitchover(r *http.Request, req apitypes.SwitchoverRequest) (any, error) {
-	return s.request(r).Switchover(s.sites(), req)
+	return siteops.Switchover(s.request(r), s.sites(), req)
 }
 
 func (s *Server) postTakeover(r *http.Request, req apitypes.TakeoverRequest) (any, error) {

@@ -6,6 +6,7 @@ import (
 	"net/url"
 
 	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
+	"github.com/holdfast-ha/holdfast/crm/internal/sites/siteops"
 )
 
 type (
@@ -26,7 +27,7 @@ func (c *Client) ChangeTicket(ctx context.Context, ticket, verb string, req Tick
 }
 
 func (s *Server) postTicket(r *http.Request, body TicketRequest) (any, error) {
-	return s.request(r).ChangeTicket(r.PathValue("ticket"), r.PathValue("verb"), body)
+	return siteops.ChangeTicket(s.request(r), r.PathValue("ticket"), r.PathValue("verb"), body)
 }
 
 func ticketNeed(r *http.Request) need {

@@ -11,7 +11,6 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/lock"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/operate"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/setup"
-	"github.com/holdfast-ha/holdfast/crm/internal/cmd/site"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/try"
 	"github.com/holdfast-ha/holdfast/crm/internal/fleet/filecmd"
 	"github.com/holdfast-ha/holdfast/crm/internal/fleet/remotecmd"
@@ -19,6 +18,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/jobs/jobcmd"
 	"github.com/holdfast-ha/holdfast/crm/internal/service/db/dbcmd"
 	"github.com/holdfast-ha/holdfast/crm/internal/service/lb/lbcmd"
+	"github.com/holdfast-ha/holdfast/crm/internal/sites/sitecmd"
 )
 
 // command is what stands directly below crm.
@@ -52,9 +52,9 @@ func tasks() []task {
 			{"resource", operate.Resource},
 			{"node", operate.Node},
 			{"maintenance", operate.Maintenance},
-			{"ticket", operate.Ticket},
+			{"ticket", sitecmd.Ticket},
 			{"db", dbcmd.DB},
-			{"site", site.Site},
+			{"site", sitecmd.Site},
 			{"job", jobcmd.Job},
 			{"lb", lbcmd.LB},
 			{"fence", operate.Fence},

@@ -8,6 +8,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/service/db/dbrules"
 	"github.com/holdfast-ha/holdfast/crm/internal/service/lb/lbrules"
 	"github.com/holdfast-ha/holdfast/crm/internal/service/track/trackrules"
+	"github.com/holdfast-ha/holdfast/crm/internal/sites/siterules"
 )
 
 // All are the rules. Of several refusals the first one gives the message.
@@ -21,15 +22,15 @@ var All = []guard.Rule{
 	SecondCopy,
 	rollrules.RollStartsCopy,
 	rollrules.RollNeedsStandby,
-	SiteTicket,
+	siterules.SiteTicket,
 	AddressTaken,
 	AddressCutsOff,
-	SiteConstraint,
-	SiteDrillDetached,
+	siterules.SiteConstraint,
+	siterules.SiteDrillDetached,
 
 	// What would cost a service.
 	MajorityNeeded,
-	TicketLossFences,
+	siterules.TicketLossFences,
 	ShutdownUnclean,
 	ShutdownKeeps,
 	ShutdownBreaksRoll,
@@ -43,10 +44,10 @@ var All = []guard.Rule{
 	FollowerUnmanaged,
 	dbrules.NoPrimaryLeft,
 	dbrules.WritesStall,
-	SiteDetached,
-	SiteDemotes,
-	SiteRejoins,
-	TicketInterrupts,
+	siterules.SiteDetached,
+	siterules.SiteDemotes,
+	siterules.SiteRejoins,
+	siterules.TicketInterrupts,
 	TwoWatchdogs,
 	WatchdogSharedDisk,
 	WatchdogTooShort,
@@ -107,10 +108,10 @@ var All = []guard.Rule{
 	ResourcesRemoved,
 	jobrules.RunGoesOn,
 	jobrules.JobRenamed,
-	TicketStaysInUse,
-	TicketWithoutEffect,
-	TicketTooEarly,
-	TicketMissing,
+	siterules.TicketStaysInUse,
+	siterules.TicketWithoutEffect,
+	siterules.TicketTooEarly,
+	siterules.TicketMissing,
 	AddressStillNamed,
 	LinkIncomplete,
 	lbrules.ConnectionsReset,

@@ -11,6 +11,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/console"
 	"github.com/holdfast-ha/holdfast/crm/internal/fleet/rollview"
 	"github.com/holdfast-ha/holdfast/crm/internal/service/db/dbcmd"
+	"github.com/holdfast-ha/holdfast/crm/internal/sites/sitecmd"
 	"github.com/holdfast-ha/holdfast/crm/render"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/internal/lists"
@@ -70,7 +71,7 @@ func statusText(st *api.Status, v *statusView, color bool) (string, error) {
 	s.list("Left to Clean Up", cleanupLines(st))
 	s.list("Replication", dbcmd.ReplicationLines(st))
 	s.list("Tickets", ticketLines(st))
-	s.list("Sites", SiteLines(st.Sites))
+	s.list("Sites", sitecmd.SiteLines(st.Sites))
 	s.list("Jobs", jobLines(st))
 	s.list("Rolling Change", rollLines(st))
 	s.list("Wrong Fence Devices", DoubtLines(st))

@@ -14,6 +14,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/observe/health/report"
 	"github.com/holdfast-ha/holdfast/crm/internal/service/db/dbhealth"
 	"github.com/holdfast-ha/holdfast/crm/internal/service/lb/lbhealth"
+	"github.com/holdfast-ha/holdfast/crm/internal/sites/sitehealth"
 	"github.com/holdfast-ha/holdfast/crm/state"
 )
 
@@ -33,7 +34,7 @@ var checks = []func(*report.Builder){
 	lbhealth.UnservedAddresses,
 	lbhealth.Objections,
 	strays,
-	tickets,
+	sitehealth.CheckTickets,
 	blockedActions,
 	failedOperations,
 	maintenance,
@@ -59,7 +60,7 @@ var checks = []func(*report.Builder){
 	fencedAndRunning,
 	fenceTrials, // after the two above that mark nodes as unprotected
 	dbhealth.Replication,
-	sites,
+	sitehealth.CheckSites,
 	notBackFromFencing,
 	ownFaults,
 	unenforcedACLs,

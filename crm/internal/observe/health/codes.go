@@ -10,6 +10,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/observe/health/report"
 	"github.com/holdfast-ha/holdfast/crm/internal/service/db/dbhealth"
 	"github.com/holdfast-ha/holdfast/crm/internal/service/lb/lbhealth"
+	"github.com/holdfast-ha/holdfast/crm/internal/sites/sitehealth"
 )
 
 // The codes of the cluster and its quorum.
@@ -94,7 +95,7 @@ const (
 )
 
 // Codes explains the codes of the health.
-var Codes = slices.Concat(dbhealth.Codes, lossCodes, storageCodes, lbhealth.Codes, storeCodes, jobhealth.Codes, ticketCodes, fleethealth.Codes, repairCodes, []finding.Explanation{
+var Codes = slices.Concat(dbhealth.Codes, lossCodes, storageCodes, lbhealth.Codes, storeCodes, jobhealth.Codes, sitehealth.Codes, fleethealth.Codes, repairCodes, []finding.Explanation{
 	{Code: NoQuorum, Meaning: "This node has no contact with a leader that has quorum. It does not start, move or recover resources, except those with requires = \"nothing\".", Remedy: "Start the nodes that are off, or repair the network between them. If most nodes are permanently lost, read 'crm cluster recover --help'."},
 	{Code: VotersMissing, Meaning: "This node has no quorum until more voting nodes are reachable. A node that was fenced or has just joined gets its vote only after a delay.", Remedy: "Start the nodes that the message names, or repair the network."},
 	{Code: StatusStale, Meaning: "Without quorum, this node shows the last known status of other nodes and their resources.", Remedy: "Check the status on a node that has quorum."},

@@ -15,6 +15,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/observe/health/report"
 	"github.com/holdfast-ha/holdfast/crm/internal/service/db/dbhealth"
 	"github.com/holdfast-ha/holdfast/crm/internal/service/lb/lbhealth"
+	"github.com/holdfast-ha/holdfast/crm/internal/sites/sitehealth"
 	"github.com/holdfast-ha/holdfast/crm/render"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/internal/mapkeys"
@@ -57,8 +58,8 @@ func (r *Reporter) Status(node backend.Backend, now time.Time) *apitypes.Status 
 	describe(b)
 	describeStore(b, node)
 	dbhealth.Describe(b, node)
-	b.Out.Tickets = Tickets(b.State, b.Decision)
-	describeSites(b, node)
+	b.Out.Tickets = sitehealth.Tickets(b.State, b.Decision)
+	sitehealth.Describe(b, node)
 	b.Out.Jobs = jobview.List(b.State, now)
 	if b.State.ServiceRoll.Open() {
 		b.Out.Roll = rollview.OfServices(b.State, now)

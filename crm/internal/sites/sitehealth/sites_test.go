@@ -1,4 +1,4 @@
-package health
+package sitehealth
 
 import (
 	"testing"
@@ -37,7 +37,7 @@ func TestBothSitesReportNewerDataASecondPrimaryAndADrill(t *testing.T) {
 		}
 		for _, view := range views {
 			st := state.New()
-			found := (&report.Builder{State: st, Config: st.Config.Policy, Out: &apitypes.Status{Sites: &view}}).Run(sites)
+			found := (&report.Builder{State: st, Config: st.Config.Policy, Out: &apitypes.Status{Sites: &view}}).Run(CheckSites)
 			if !found.At(c.level).Has(c.want) || c.level == finding.Warn && len(found) > 1 {
 				t.Errorf("%s: site %s reports %q", name, view.Local.Name, found.Texts())
 			}

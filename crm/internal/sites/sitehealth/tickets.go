@@ -1,4 +1,4 @@
-package health
+package sitehealth
 
 import (
 	"slices"
@@ -20,7 +20,7 @@ const (
 	TicketInUse       finding.Code = "ticket-in-use"
 )
 
-var ticketCodes = []finding.Explanation{
+var Codes = []finding.Explanation{
 	{Code: TicketUnconfirmed, Meaning: "The whole cluster was down, and the other site may have taken the ticket over. Nothing that depends on the ticket starts or is promoted.", Remedy: "Restore the connection to the other site. If you are certain that the other site is off, run 'crm site takeover'."},
 	{Code: TicketInStandby, Meaning: "The ticket is granted to this cluster but in standby, so its resources and jobs run at no site.", Remedy: "Run 'crm ticket activate NAME', or revoke the ticket and grant it to another site."},
 	{Code: TicketInUse, Meaning: "The cluster does not hold the ticket, but cannot stop a resource or job that depends on it, or cannot verify that it has stopped.", Remedy: "Do not grant the ticket to another site yet. End the maintenance, or fence the node. To stop a frozen resource, put the ticket in standby and then grant it."},
@@ -49,7 +49,7 @@ func Tickets(s *state.State, d *decide.Decision) (out []apitypes.Ticket) {
 	return out
 }
 
-func tickets(b *report.Builder) {
+func CheckTickets(b *report.Builder) {
 	for _, t := range b.Out.Tickets {
 		if t.Unconfirmed {
 			b.Critical(TicketUnconfirmed, "ticket %s is unconfirmed after an outage of the whole cluster, so its resources and jobs do not start", t.Name)

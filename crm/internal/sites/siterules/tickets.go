@@ -1,4 +1,4 @@
-package rules
+package siterules
 
 import (
 	"slices"
@@ -7,7 +7,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/decide"
 	"github.com/holdfast-ha/holdfast/crm/internal/finding"
 	"github.com/holdfast-ha/holdfast/crm/internal/lookup"
-	"github.com/holdfast-ha/holdfast/crm/internal/observe/health"
+	"github.com/holdfast-ha/holdfast/crm/internal/sites/sitehealth"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/internal/lists"
 	"github.com/holdfast-ha/holdfast/policy"
@@ -42,7 +42,7 @@ var TicketLossFences = guard.Rule{
 
 // TicketStaysInUse finds what a revocation or a standby cannot stop.
 var TicketStaysInUse = guard.Rule{
-	Code: health.TicketInUse, Level: finding.Warn, On: guard.Ticket, Lists: guard.Notes | guard.Always,
+	Code: sitehealth.TicketInUse, Level: finding.Warn, On: guard.Ticket, Lists: guard.Notes | guard.Always,
 	Judge: func(c *guard.Case) {
 		if set := c.Command.SetTicket; set != nil && !c.To.Tickets[set.Name].Held() {
 			for _, u := range decide.TicketUsers(c.To, c.First, set.Name) {
@@ -64,7 +64,7 @@ var TicketWithoutEffect = guard.Rule{
 		if set == nil || set.Granted == nil || !*set.Granted {
 			return
 		}
-		for _, t := range health.Tickets(c.To, c.First) {
+		for _, t := range sitehealth.Tickets(c.To, c.First) {
 			switch {
 			case t.Name != set.Name:
 			case len(t.Resources)+len(t.Jobs) == 0:

@@ -1,5 +1,4 @@
-// Package site implements 'crm site', which shows and changes the roles of two sites.
-package site
+package sitecmd
 
 import (
 	"context"
@@ -10,7 +9,6 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/console"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/exit"
-	"github.com/holdfast-ha/holdfast/crm/internal/cmd/inspect"
 	"github.com/holdfast-ha/holdfast/crm/internal/sites/protocol"
 )
 
@@ -29,7 +27,7 @@ func status(app *console.App) *cobra.Command {
 				return err
 			}
 			return app.Show(s, func() string {
-				lines := inspect.SiteLines(s)
+				lines := SiteLines(s)
 				if why := waitsFor(s); why != "" {
 					lines = append(lines, why)
 				}

@@ -1,4 +1,4 @@
-package health
+package sitehealth
 
 import (
 	"slices"
@@ -12,8 +12,8 @@ import (
 	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 )
 
-// describeSites adds the latest observation of the sites. Without quorum, nothing keeps it current.
-func describeSites(b *report.Builder, node backend.Backend) {
+// Describe adds the latest observation of the sites. Without quorum, nothing keeps it current.
+func Describe(b *report.Builder, node backend.Backend) {
 	link := backend.ServicesOf(node).Sites
 	if link == nil || b.State.SiteTicket() == "" || !b.Cluster.Quorum {
 		return
@@ -25,8 +25,8 @@ func describeSites(b *report.Builder, node backend.Backend) {
 	}
 }
 
-// sites finds a broken link, a missing or second primary site, a drill and a standby site that falls behind.
-func sites(b *report.Builder) {
+// CheckSites finds a broken link, a missing or second primary site, a drill and a standby site that falls behind.
+func CheckSites(b *report.Builder) {
 	detachedDatabases(b)
 	s := b.Out.Sites
 	if s == nil {
