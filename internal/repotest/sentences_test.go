@@ -33,7 +33,7 @@ var foreignTexts = map[string]string{
 	"crm/internal/change/precheck/balancer_directors.go a.Text": "the kernel",
 	"crm/internal/change/ops/formernodes.go d.Text":             "a document of the configuration",
 	"crm/internal/cmd/configure/overrides.go d.Text":            "a document of the configuration",
-	"crm/internal/cmd/operate/lb.go s.Reason":                   "the first and the latest answer of a server",
+	"crm/internal/service/lb/lbcmd/lb.go s.Reason":                   "the first and the latest answer of a server",
 	"membership/identity/tlsconfig.go op.Err.Error()":           "Go's TLS has no types for these alerts",
 	"membership/identity/tlsconfig.go err.Error()":              "the same",
 }
