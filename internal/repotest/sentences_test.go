@@ -30,7 +30,7 @@ var foreignTexts = map[string]string{
 	"agents/postgres/nextstart.go err.Error()":                  "PostgreSQL",
 	"agents/postgres/serverlog.go text":                         "PostgreSQL",
 	"crm/internal/change/precheck/judge.go a.Reason":            "an OCF agent, which names a missing path only in its words",
-	"crm/internal/change/precheck/balancer_directors.go a.Text": "the kernel",
+	"crm/internal/service/lb/lbcheck/directors.go a.Text": "the kernel",
 	"crm/internal/change/ops/formernodes.go d.Text":             "a document of the configuration",
 	"crm/internal/cmd/configure/overrides.go d.Text":            "a document of the configuration",
 	"crm/internal/service/lb/lbcmd/lb.go s.Reason":                   "the first and the latest answer of a server",
