@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"os/exec"
 	"strings"
-	"syscall"
 	"time"
 
 	"golang.org/x/sys/unix"
@@ -178,13 +177,11 @@ func (a *Agent) runHelper(ctx context.Context, c config, s source, dir string) e
 	if strings.Contains(c.fstype, ".") && !strings.HasSuffix(c.helper, c.fstype) {
 		args = append(args, "-t", c.fstype)
 	}
-	cmd := exec.CommandContext(ctx, c.helper, args...)
-	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
-	cmd.Cancel = func() error { return syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL) }
-	cmd.WaitDelay = 100 * time.Millisecond
 	how := program.Ordinary()
 	how.Mark = c.servers().Mark
-	out, err := how.Output(cmd)
+	cmd := program.Command(ctx, c.helper, args...)
+	cmd.Starter, cmd.WaitDelay = how.Launch, 100*time.Millisecond
+	out, err := cmd.CombinedOutput()
 	if ctx.Err() != nil {
 		return fmt.Errorf("%s timed out and was killed: check that the server is reachable", c.helper)
 	}

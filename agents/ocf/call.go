@@ -4,9 +4,9 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"io/fs"
 	"os"
-	"os/exec"
 	"slices"
 	"syscall"
 	"time"
@@ -39,69 +39,45 @@ type called struct {
 	state   *os.ProcessState // nil: not started, or never seen to end
 	stopped error            // the context's error, if that ended the call
 	stuck   int              // process group that did not die by KILL; 0: none
-	output  output
+	output  *output
 }
 
 // call runs the agent to its end, or to the end of ctx and a grace.
 func (a *Agent) call(ctx context.Context, c command) *called {
-	result := &called{output: output{keep: c.keepOut}}
-	if result.stopped = ctx.Err(); result.stopped != nil {
-		return result
-	}
-	cmd := a.prepare(c, &result.output)
+	result := &called{output: newOutput(c.keepOut)}
+	cmd := a.prepare(ctx, c, result.output)
 	// Stops and monitors keep the daemon's priority: one that starves costs a recovery or the node.
 	// Other actions may launch the service.
 	how := program.Ordinary()
-	if how.Urgent = c.action == "stop" || c.action == "monitor" || c.action == "status"; how.Urgent {
-		result.err = how.Start(cmd)
-	} else {
-		result.err = how.Launch(cmd)
+	how.Urgent = c.action == "stop" || c.action == "monitor" || c.action == "status"
+	cmd.Starter = how.Launch
+	if how.Urgent {
+		cmd.Starter = how.Start
 	}
-	if result.err != nil {
-		return result
-	}
-	ended := make(chan struct{})
-	go func() {
-		defer close(ended)
-		_ = cmd.Wait() // the state tells all; an error of the pipes changes nothing
-	}()
-	select {
-	case <-ended:
-	case <-ctx.Done():
-		result.stopped = ctx.Err()
-		if !a.end(cmd.Process.Pid, ended) {
+	if result.err = cmd.Start(); result.err == nil {
+		if errors.Is(cmd.Wait(), program.ErrSurvived) {
 			result.stuck = cmd.Process.Pid
-			return result
+		} else {
+			result.state = cmd.ProcessState // an error of the pipes changes nothing
 		}
 	}
-	result.state = cmd.ProcessState
+	if cmd.Interrupted {
+		result.stopped = ctx.Err()
+	}
 	return result
 }
 
 // prepare is the one place that decides how an agent's process is embedded in
 // the system: today in a session, and so in a process group, of its own; a
 // scope or cgroup for what it starts belongs here.
-func (a *Agent) prepare(c command, out *output) *exec.Cmd {
-	cmd := exec.Command(c.path, c.action)
+func (a *Agent) prepare(ctx context.Context, c command, out *output) *program.Cmd {
+	cmd := program.Command(ctx, c.path, c.action)
 	cmd.Env, cmd.Dir = c.env, "/"
-	cmd.Stdout, cmd.Stderr = out.stdout(), out.stderr()
+	cmd.Stdout, cmd.Stderr = io.MultiWriter(&out.log, &out.stdout), io.MultiWriter(&out.log, &out.stderr)
 	cmd.WaitDelay = drain
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true}
+	cmd.Grace, cmd.AwaitGroup, cmd.KillWait = a.cfg.Grace, a.awaitGroup, reapWithin
 	return cmd
-}
-
-// end makes the process group go away: TERM, the grace, KILL. It says whether
-// the leader is known to be gone.
-func (a *Agent) end(group int, ended <-chan struct{}) bool {
-	_ = syscall.Kill(-group, syscall.SIGTERM)
-	a.awaitGroup(context.Background(), group, a.cfg.Grace)
-	_ = syscall.Kill(-group, syscall.SIGKILL)
-	select {
-	case <-ended:
-		return true
-	case <-time.After(reapWithin):
-		return false
-	}
 }
 
 // groupLives says whether any process of the group has not ended. Zombies do
@@ -116,7 +92,7 @@ func groupLives(group int) bool {
 
 // result renders what came of the call in the cluster's vocabulary.
 func (c *called) result(ctx context.Context, req agents.Request) agents.Result {
-	r := agents.Result{Status: agents.Failed, Code: agents.ErrGeneric, Output: c.output.log()}
+	r := agents.Result{Status: agents.Failed, Code: agents.ErrGeneric, Output: c.output.log.String()}
 	switch {
 	case c.stopped != nil:
 		r.Status, r.Reason = c.interrupted(ctx, req)
@@ -131,7 +107,7 @@ func (c *called) result(ctx context.Context, req agents.Request) agents.Result {
 		r.Reason = fmt.Sprintf("agent %s was killed by %s during %s", req.Agent, signalOf(c.state), req.Action)
 	default:
 		r.Status, r.Code = agents.Done, agents.Code(c.state.ExitCode())
-		r.Reason = reason(req.Action, r.Code, c.output.errors(), r.Output)
+		r.Reason = reason(req.Action, r.Code, c.output.stderr.String(), r.Output)
 	}
 	return r
 }
@@ -142,7 +118,7 @@ func (c *called) interrupted(ctx context.Context, req agents.Request) (agents.St
 	if ctx.Err() != nil {
 		status, why = agents.Cancelled, fmt.Sprintf("%s was cancelled: %v", req.Action, ctx.Err())
 	}
-	if said := lastWords(c.output.errors()); said != "" {
+	if said := lastWords(c.output.stderr.String()); said != "" {
 		why += "; last output: " + said
 	}
 	if c.stuck != 0 {

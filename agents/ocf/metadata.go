@@ -63,5 +63,5 @@ func (a *Agent) ask(ctx context.Context, path string, spec agents.Spec) (*agents
 	if r := c.result(ctx, req); r.Status != agents.Done || r.Code != agents.OK {
 		return nil, fmt.Errorf("%s meta-data: %s", path, r)
 	}
-	return ParseMetadata(c.output.kept())
+	return ParseMetadata([]byte(c.output.stdout.String()))
 }

@@ -144,7 +144,7 @@ func (a *Agent) run(ctx context.Context, req agents.Request) agents.Result {
 	defer end()
 	c := a.call(limited, command{path: path, action: string(req.Action), env: env})
 	if c.stopped != nil && errors.Is(context.Cause(limited), errNoRedis) {
-		return agents.Result{Status: agents.Done, Code: agents.ErrGeneric, Reason: errNoRedis.Error(), Output: c.output.log()}
+		return agents.Result{Status: agents.Done, Code: agents.ErrGeneric, Reason: errNoRedis.Error(), Output: c.output.log.String()}
 	}
 	return a.lackOfThisNode(ctx, req, c.result(ctx, req))
 }

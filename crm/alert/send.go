@@ -1,13 +1,10 @@
 package alert
 
 import (
-	"bytes"
 	"context"
 	"errors"
 	"fmt"
 	"net/url"
-	"os/exec"
-	"syscall"
 	"time"
 
 	"github.com/holdfast-ha/holdfast/crm/internal/access/secretref"
@@ -83,35 +80,20 @@ func (s Sender) attempt(ctx context.Context, c Call, send func(context.Context, 
 // maxError is how much of an error is kept.
 const maxError = 500
 
-// script runs an alert agent. It and all that it started end with its time.
+// maxScriptOutput is far more than maxError, so that a long secret is still whole when it is masked.
+const maxScriptOutput = 64 << 10
+
+// script runs an alert agent, and kills its process group at the deadline.
 func (s Sender) script(ctx context.Context, c Call, e Event) error {
-	cmd := exec.CommandContext(ctx, c.Alert.Path)
-	cmd.Env = s.environment(c, e)
-	said := &head{limit: 1 << 10}
-	cmd.Stdout, cmd.Stderr, cmd.WaitDelay = said, said, time.Second
-	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
-	cmd.Cancel = func() error { return syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL) }
-	if err := program.Ordinary().Start(cmd); err != nil {
-		return err
-	}
-	err := cmd.Wait()
-	if err != nil && said.Len() > 0 {
-		return fmt.Errorf("%w: %s", err, said)
+	output := &program.Buffer{Head: maxScriptOutput}
+	cmd := program.Command(ctx, c.Alert.Path)
+	cmd.Env, cmd.Starter = s.environment(c, e), program.Ordinary().Start
+	cmd.Stdout, cmd.Stderr, cmd.WaitDelay = output, output, time.Second
+	err := cmd.Run()
+	if err != nil && output.String() != "" {
+		return fmt.Errorf("%w: %s", err, output)
 	}
 	return err
-}
-
-// head keeps the beginning of what a script says.
-type head struct {
-	bytes.Buffer
-	limit int
-}
-
-func (h *head) Write(p []byte) (int, error) {
-	if room := h.limit - h.Len(); room > 0 {
-		h.Buffer.Write(p[:min(room, len(p))])
-	}
-	return len(p), nil
 }
 
 // reveal puts this node's secrets into a call, and lists what an error about it

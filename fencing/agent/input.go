@@ -33,20 +33,6 @@ func input(req Request) (string, error) {
 	return b.String(), nil
 }
 
-// bounded keeps the first max bytes that are written to it.
-type bounded struct {
-	max  int
-	kept []byte
-}
-
-func (b *bounded) Write(p []byte) (int, error) {
-	room := max(0, min(len(p), b.max-len(b.kept)))
-	b.kept = append(b.kept, p[:room]...)
-	return len(p), nil
-}
-
-func (b *bounded) String() string { return string(b.kept) }
-
 // Secret reports whether a parameter's value must not be shown.
 func Secret(name string) bool { return secretive.Name(name) }
 

@@ -7,15 +7,13 @@ import (
 	"fmt"
 	"maps"
 	"os"
-	"os/exec"
 	"slices"
 	"strings"
 	"syscall"
 	"time"
 
-	"golang.org/x/sys/unix"
-
 	"github.com/holdfast-ha/holdfast/fencing"
+	"github.com/holdfast-ha/holdfast/internal/program"
 )
 
 // Runner runs fence agents.
@@ -125,23 +123,32 @@ func (r Runner) run(ctx context.Context, req Request) Result {
 	if !req.setsAgentTimeouts() { // agents then leave the time limit to their caller
 		r.Env = append(slices.Clip(r.Env), "PCMK_service=pacemaker-fenced")
 	}
-	p := &process{runner: r, stdout: &bounded{max: r.MaxOutput}, stderr: &bounded{max: r.MaxOutput}}
-	if err := p.start(path, input); err != nil {
+	ctx, cancel := context.WithCancelCause(ctx)
+	defer cancel(nil)
+	p := r.prepare(ctx, path, input)
+	if err := p.Start(); err == nil {
+		defer time.AfterFunc(req.Timeout, func() { cancel(errExpired) }).Stop()
+		// The error is the exit code, or an output held open by a process that has
+		// left the group; both are seen elsewhere.
+		_ = p.Wait()
+	} else if !p.Interrupted {
 		return failed("fence agent %s %s: %v", req.Agent, req.Action, err)
 	}
-	end := p.await(ctx, req.Timeout)
-	return r.judge(req, p, end)
+	return r.judge(req, p, context.Cause(ctx))
 }
 
-// judge turns an ended process into a result.
-func (r Runner) judge(req Request, p *process, end ending) Result {
+// errExpired is the cause with which the request's timeout cancels a run.
+var errExpired = errors.New("the timeout has expired")
+
+// judge turns an ended process into a result. cause explains an interruption.
+func (r Runner) judge(req Request, p *process, cause error) Result {
 	secrets := secretsOf(req.Params)
 	for _, variable := range r.Env { // a proxy's address may contain a password
 		name, value, _ := strings.Cut(variable, "=")
 		secrets = append(secrets, secretsOf(map[string]string{name: value})...)
 	}
 	res := Result{
-		Outcome: fencing.Failure, Code: p.state().ExitCode(), raw: p.stdout.String(),
+		Outcome: fencing.Failure, Code: p.ProcessState.ExitCode(), raw: p.stdout.String(),
 		Stdout: secrets.hide(p.stdout.String()), Stderr: secrets.hide(p.stderr.String()),
 	}
 	prefix := fmt.Sprintf("%s %s", req.Agent, req.Action)
@@ -153,9 +160,9 @@ func (r Runner) judge(req Request, p *process, end ending) Result {
 	}
 	signal := p.signal()
 	switch {
-	case end == expired:
+	case p.Interrupted && errors.Is(cause, errExpired):
 		res.Outcome, res.Reason = fencing.TimedOut, fmt.Sprintf("%s: no answer within %v%s", prefix, req.Timeout, said)
-	case end == cancelled:
+	case p.Interrupted:
 		res.Outcome, res.Reason = fencing.Stopped, prefix+": cancelled before it answered"
 	case signal != 0:
 		res.Reason = fmt.Sprintf("%s: killed by signal %d (%v)%s", prefix, signal, signal, said)
@@ -172,94 +179,33 @@ func (r Runner) judge(req Request, p *process, end ending) Result {
 	return res
 }
 
-// ending says why the wait for a process was over.
-type ending int
-
-const (
-	answered ending = iota
-	expired
-	cancelled
-)
-
-// process is one running agent and its process group.
+// process is one run of an agent, with its output.
 type process struct {
-	runner         Runner
-	cmd            *exec.Cmd
-	stdout, stderr *bounded
+	*program.Cmd
+	stdout, stderr *program.Buffer
 }
 
-func (p *process) start(path, input string) error {
-	p.cmd = exec.Command(path)
-	p.cmd.Dir = "/"
-	p.cmd.Env = p.runner.Env
-	if p.cmd.Env == nil {
-		p.cmd.Env = []string{} // nil would hand our own environment on
+// prepare sets no KillWait: a run is over only when the agent has exited, and the rest of its group has been killed.
+func (r Runner) prepare(ctx context.Context, path, input string) *process {
+	p := &process{program.Command(ctx, path), &program.Buffer{Head: r.MaxOutput}, &program.Buffer{Head: r.MaxOutput}}
+	p.Dir, p.Env = "/", r.Env
+	if p.Env == nil {
+		p.Env = []string{} // nil would hand our own environment on
 	}
-	p.cmd.Stdin = strings.NewReader(input)
-	p.cmd.Stdout, p.cmd.Stderr = p.stdout, p.stderr
-	p.cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
-	p.cmd.WaitDelay = p.runner.PipeGrace
-	if p.runner.Held != nil {
-		p.cmd.ExtraFiles = []*os.File{p.runner.Held}
+	p.Stdin, p.Stdout, p.Stderr = strings.NewReader(input), p.stdout, p.stderr
+	p.Grace, p.Sweep, p.WaitDelay = r.KillGrace, true, r.PipeGrace
+	if r.Held != nil {
+		p.ExtraFiles = []*os.File{r.Held}
 	}
-	return p.cmd.Start()
+	return p
 }
-
-// await waits for the end of the agent and sweeps its process group.
-func (p *process) await(ctx context.Context, timeout time.Duration) ending {
-	gone := make(chan struct{})
-	go func() {
-		defer close(gone)
-		waitZombie(p.cmd.Process.Pid)
-	}()
-	timer := time.NewTimer(timeout)
-	defer timer.Stop()
-	end := answered
-	select {
-	case <-gone:
-	case <-timer.C:
-		end = expired
-	case <-ctx.Done():
-		end = cancelled
-	}
-	if end != answered {
-		p.kill(syscall.SIGTERM)
-		grace := time.NewTimer(p.runner.KillGrace)
-		defer grace.Stop()
-		select {
-		case <-gone:
-		case <-grace.C:
-			p.kill(syscall.SIGKILL)
-			<-gone
-		}
-	}
-	// The leader is a zombie still, so its group cannot be anyone else's.
-	p.kill(syscall.SIGKILL)
-	// The error is the exit code, or an output held open by a process that has
-	// left the group; both are seen elsewhere.
-	_ = p.cmd.Wait()
-	return end
-}
-
-// kill signals the group; that it may be gone already is no error.
-func (p *process) kill(sig syscall.Signal) { _ = syscall.Kill(-p.cmd.Process.Pid, sig) }
-
-// waitZombie returns when pid has ended, without reaping it. Until it is reaped, its pid and its group's id are not
-// reused.
-func waitZombie(pid int) {
-	for {
-		err := unix.Waitid(unix.P_PID, pid, nil, unix.WEXITED|unix.WNOWAIT, nil)
-		if !errors.Is(err, unix.EINTR) {
-			return
-		}
-	}
-}
-
-func (p *process) state() interface{ ExitCode() int } { return p.cmd.ProcessState }
 
 // signal is the signal that ended the agent, or 0.
 func (p *process) signal() syscall.Signal {
-	if status, ok := p.cmd.ProcessState.Sys().(syscall.WaitStatus); ok && status.Signaled() {
+	if p.ProcessState == nil { // cancelled before the start
+		return 0
+	}
+	if status, ok := p.ProcessState.Sys().(syscall.WaitStatus); ok && status.Signaled() {
 		return status.Signal()
 	}
 	return 0

@@ -13,6 +13,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/holdfast-ha/holdfast/fencing"
+	"github.com/holdfast-ha/holdfast/internal/testenv"
 )
 
 // script writes an agent for one test and returns a runner that finds it.
@@ -163,29 +164,25 @@ func TestDeadline(t *testing.T) {
 			if res.Outcome != fencing.TimedOut || !strings.HasPrefix(res.Reason, "fence_t off: no answer within 300ms") {
 				t.Errorf("%s: %s", res.Outcome, res.Reason)
 			}
-			if took := time.Since(began); took > 5*time.Second {
-				t.Errorf("took %v", took)
-			}
+			testenv.Within(t, "the run", time.Since(began), 5*time.Second)
 			allGone(t, pids)
 		})
 	}
 }
 
 // TestChildHoldsThePipe: the agent has answered; what it left behind, in its
-// group or out of it, does not delay the answer.
+// group or out of it, does not delay the answer. The child runs until the test has removed its directory.
 func TestChildHoldsThePipe(t *testing.T) {
 	for name, child := range map[string]string{"in the group": "sh", "out of the group": "setsid sh"} {
 		t.Run(name, func(t *testing.T) {
 			up := filepath.Join(t.TempDir(), "up")
-			r := script(t, "fence_t", child+" -c 'echo >"+up+"; exec sleep 3' &\nuntil [ -s "+up+" ]; do sleep 0.01; done; echo answered; exit 0")
+			r := script(t, "fence_t", child+" -c 'echo >"+up+"; while [ -e "+up+" ]; do sleep 0.05; done' &\nuntil [ -s "+up+" ]; do sleep 0.01; done; echo answered; exit 0")
 			began := time.Now()
 			res := run(t, r, fencing.Off, nil)
 			if res.Outcome != fencing.Succeeded || res.Stdout != "answered\n" {
 				t.Errorf("%s %q %q", res.Outcome, res.Reason, res.Stdout)
 			}
-			if took := time.Since(began); took > 2*time.Second {
-				t.Errorf("took %v", took)
-			}
+			testenv.Within(t, "the run", time.Since(began), 2*time.Second)
 		})
 	}
 }
@@ -207,6 +204,15 @@ func TestCancel(t *testing.T) {
 		t.Errorf("%s: %s", res.Outcome, res.Reason)
 	}
 	allGone(t, pids)
+}
+
+func TestCancelBeforeTheStart(t *testing.T) {
+	ctx, cancel := context.WithCancel(t.Context())
+	cancel()
+	res := script(t, "fence_t", "echo started").Run(ctx, Request{Agent: "fence_t", Action: fencing.Off, Timeout: time.Minute})
+	if res.Outcome != fencing.Stopped || res.Code != -1 || res.Stdout != "" || res.Reason != "fence_t off: cancelled before it answered" {
+		t.Errorf("%+v", res)
+	}
 }
 
 // allGone waits until the processes whose numbers are in the file have ended.

@@ -2,7 +2,6 @@ package browser
 
 import (
 	"bufio"
-	"bytes"
 	"context"
 	"encoding/json"
 	"errors"
@@ -10,10 +9,10 @@ import (
 	"os"
 	"os/exec"
 	"sync"
-	"syscall"
 	"testing"
 	"time"
 
+	"github.com/holdfast-ha/holdfast/internal/program"
 	"github.com/holdfast-ha/holdfast/internal/testenv"
 )
 
@@ -51,24 +50,24 @@ func Start(t testing.TB, within ...string) *Browser {
 	if testing.Short() {
 		t.Skip("starts a browser (-short)")
 	}
-	program, err := exec.LookPath("chromium")
+	chromium, err := exec.LookPath("chromium")
 	if err != nil {
 		testenv.Missing(t, "needs chromium")
 	}
 	home := t.TempDir()
-	argv := append(within, program, "--headless", "--disable-gpu", "--disable-quic", "--no-first-run", "--no-proxy-server", "--disable-background-networking",
+	argv := append(within, chromium, "--headless", "--disable-gpu", "--disable-quic", "--no-first-run", "--no-proxy-server", "--disable-background-networking",
 		"--disable-component-update", "--disable-sync", "--disable-crash-reporter", "--ignore-certificate-errors", "--remote-debugging-pipe", "--user-data-dir="+home)
 	if os.Geteuid() == 0 {
 		argv = append(argv, "--no-sandbox") // it refuses to start as root otherwise
 	}
 	theirIn, in, err1 := os.Pipe()
 	out, theirOut, err2 := os.Pipe()
-	cmd := exec.Command(argv[0], argv[1:]...)
+	ctx, kill := context.WithCancel(context.Background())
+	cmd := program.Command(ctx, argv[0], argv[1:]...)
 	cmd.Env = []string{"HOME=" + home, "PATH=" + os.Getenv("PATH"), "TZ=UTC", "LANG=C.UTF-8"}
-	var said bytes.Buffer // read after Wait
-	cmd.Stderr, cmd.WaitDelay = &said, time.Second
+	said := &program.Buffer{Tail: 4000}
+	cmd.Stderr, cmd.WaitDelay, cmd.Sweep = said, time.Second, true
 	cmd.ExtraFiles = []*os.File{theirIn, theirOut}
-	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
 	if err := errors.Join(err1, err2, cmd.Start(), theirIn.Close(), theirOut.Close()); err != nil {
 		t.Fatal(err)
 	}
@@ -81,9 +80,9 @@ func Start(t testing.TB, within ...string) *Browser {
 			early = true
 		default:
 		}
-		_ = syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL) // it may have ended
+		kill()
 		if err := cmd.Wait(); early {
-			t.Logf("Chromium exited before the test finished (%v), with this output:\n%s", err, said.Bytes()[max(0, said.Len()-4000):])
+			t.Logf("Chromium exited before the test finished (%v), with this output:\n%s", err, said)
 		}
 		_ = errors.Join(in.Close(), out.Close())
 		<-b.ended

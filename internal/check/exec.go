@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"slices"
 	"strconv"
@@ -22,6 +21,9 @@ const (
 	notExecutable = 126
 	notFound      = 127
 )
+
+// lateOutput is how long a check waits for children that keep the output open.
+const lateOutput = 50 * time.Millisecond
 
 var shells = []string{"sh", "ash", "bash", "dash", "ksh", "zsh"}
 
@@ -49,28 +51,26 @@ func (c Check) runProgram(ctx context.Context, t Target) (string, error) {
 	if err != nil {
 		return "", unable{err}
 	}
-	var output beginning
-	cmd := exec.CommandContext(ctx, c.argv[0], c.argv[1:]...)
-	cmd.Dir, cmd.Stdout, cmd.Stderr = "/", &output, &output
+	output := &program.Buffer{Head: MaxBody}
+	cmd := program.Command(ctx, c.argv[0], c.argv[1:]...)
+	cmd.Dir, cmd.Stdout, cmd.Stderr = "/", output, output
 	cmd.Env = []string{
 		"PATH=" + os.Getenv("PATH"), "LANG=C", "HOME=" + who.HomeDir, "USER=" + who.Username, "LOGNAME=" + who.Username,
 		"CHECK_ADDRESS=" + t.Host, "CHECK_PORT=" + strconv.Itoa(t.Port),
 	}
-	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true, Credential: cred}
-	cmd.Cancel = func() error { return syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL) }
-	cmd.WaitDelay = 50 * time.Millisecond // for children that keep the output open
+	cmd.SysProcAttr = &syscall.SysProcAttr{Credential: cred}
+	cmd.Sweep, cmd.Linger, cmd.WaitDelay = true, lateOutput, lateOutput
 	how := program.Ordinary()
-	start := how.Start
+	cmd.Starter = how.Start
 	if how.Mark = c.mark; c.mark != (program.Mark{}) {
-		start = how.Launch
+		cmd.Starter = how.Launch
 	}
-	if err := start(cmd); err != nil {
+	if err := cmd.Start(); err != nil {
 		return "", unable{fmt.Errorf("cannot run the command: %s", cause(err))}
 	}
-	_ = cmd.Wait()   // the state below says how it ended
-	_ = cmd.Cancel() // what it left running
+	_ = cmd.Wait() // the state below says how it ended
 	text := cmd.ProcessState.String()
-	if words := plain.LastLines(string(output), 2); words != "" {
+	if words := plain.LastLines(output.String(), 2); words != "" {
 		text += ": " + words
 	}
 	switch code := cmd.ProcessState.ExitCode(); {
@@ -80,12 +80,4 @@ func (c Check) runProgram(ctx context.Context, t Target) (string, error) {
 		return "", unable{fmt.Errorf("cannot run the command: %s", text)}
 	}
 	return "", errors.New(text)
-}
-
-// beginning keeps the first MaxBody bytes that are written to it.
-type beginning []byte
-
-func (b *beginning) Write(p []byte) (int, error) {
-	*b = append(*b, p[:min(len(p), MaxBody-len(*b))]...)
-	return len(p), nil
 }

@@ -1,4 +1,3 @@
-// Package program prepares the programs that Holdfast runs for its users: it splits a command
-// line, looks up the account, and starts the program with the limits and the priority of a
-// systemd service instead of the daemon's.
+// Package program runs child processes: it splits a command line, looks up the account, applies the limits and the
+// priority of a systemd service instead of the daemon's, bounds the output, and kills the process group at a deadline.
 package program

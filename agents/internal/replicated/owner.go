@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"strconv"
 	"strings"
@@ -49,12 +48,11 @@ func OwnerOf(name string) (Owner, error) {
 }
 
 // Command is a program of the database's, run as its owner in a session of its own.
-func (o Owner) Command(ctx context.Context, program string, args ...string) *exec.Cmd {
-	c := exec.CommandContext(ctx, program, args...)
+func (o Owner) Command(ctx context.Context, path string, args ...string) *program.Cmd {
+	c := program.Command(ctx, path, args...)
 	c.Dir = "/"
 	c.Env = append([]string{"PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin", "HOME=" + o.home, "USER=" + o.Name, "LC_ALL=C.UTF-8"}, o.Env...)
 	c.SysProcAttr = &syscall.SysProcAttr{Setsid: true}
-	c.Cancel = func() error { return syscall.Kill(-c.Process.Pid, syscall.SIGKILL) } // some have a child that outlives them
 	c.WaitDelay = 2 * time.Second
 	if os.Getuid() == 0 {
 		c.SysProcAttr.Credential = &syscall.Credential{Uid: o.UID, Gid: o.GID, Groups: o.groups}
@@ -66,7 +64,9 @@ func (o Owner) Command(ctx context.Context, program string, args ...string) *exe
 func (o Owner) Tell(ctx context.Context, path string, args ...string) (string, error) {
 	how := program.Ordinary()
 	how.Mark = o.Mark
-	out, err := how.Output(o.Command(ctx, path, args...))
+	c := o.Command(ctx, path, args...)
+	c.Starter = how.Launch
+	out, err := c.CombinedOutput()
 	text := strings.TrimSpace(string(out))
 	if err != nil {
 		return text, fmt.Errorf("%s: %w: %s", filepath.Base(path), err, plain.LastLines(text, 3))
@@ -118,7 +118,8 @@ func (o Owner) Launch(log, server string, args ...string) (ended <-chan error, e
 	c.Stdout, c.Stderr = f, f
 	how := o.Unit.Settings()
 	how.Mark = o.Mark
-	if err := how.Launch(c); err != nil {
+	c.Starter = how.Launch
+	if err := c.Start(); err != nil {
 		return nil, err
 	}
 	done := make(chan error, 1)

@@ -12,14 +12,13 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"os/exec"
 	"strings"
-	"syscall"
 	"time"
 
 	"github.com/holdfast-ha/holdfast/fencing"
 	"github.com/holdfast-ha/holdfast/fencing/agent"
 	"github.com/holdfast-ha/holdfast/fencing/builtin/power"
+	"github.com/holdfast-ha/holdfast/internal/program"
 )
 
 // Device is the fence device.
@@ -68,9 +67,7 @@ func (d Device) Run(ctx context.Context, req agent.Request) agent.Result {
 
 // run runs the command. It and what it started end with the request.
 func run(ctx context.Context, command string) error {
-	cmd := exec.CommandContext(ctx, "/bin/sh", "-c", command)
-	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
-	cmd.Cancel = func() error { return syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL) }
+	cmd := program.Command(ctx, "/bin/sh", "-c", command)
 	cmd.WaitDelay = 250 * time.Millisecond
 	if err := cmd.Run(); err != nil {
 		return fmt.Errorf("the command failed: %w", err)
