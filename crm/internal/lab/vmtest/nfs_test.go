@@ -3,6 +3,16 @@ package vmtest
 import (
 	"strings"
 	"testing"
+	"time"
+)
+
+// While the disk fails, the server must pass its errors on, so every write may fail until the address is stopped.
+// With the settings of the nfs template, the monitor (every 5 s) sees the fault, tolerates it for its timeout (40 s),
+// and reports it in its next run. The address is then stopped first, within the default timeout (20 s).
+const (
+	failingDiskIsServed = (5 + 40 + 5 + 20) * time.Second
+	writerInterval      = 200 * time.Millisecond
+	maxRefusedWrites    = int(failingDiskIsServed / writerInterval)
 )
 
 // TestStorageNFS keeps one file open and locked on a Linux client throughout.
@@ -17,18 +27,20 @@ func TestStorageNFS(t *testing.T) {
 	l.Log(l.must("apply -y", l.file("nfs.hcl", text)))
 	l.expect(78, "snyc", "apply -y", l.file("nfs.hcl", strings.Replace(text, "rw,sync", "rw,snyc", 1)))
 	l.shell(client, `mkdir /srv/nfs; mount -t nfs4 10.77.0.101:/ /srv/nfs; touch /srv/nfs/records
-		systemd-run --unit writer flock --no-fork /srv/nfs/records crm lab writer /srv/nfs/records`)
-	refused := 0
+		systemd-run --unit writer flock --no-fork /srv/nfs/records crm lab writer /srv/nfs/records --interval `+writerInterval.String())
+	errorsBefore := 0
 	l.survivesFaults(func(l storageLab, active string) {
 		l.shell(active, `grep "WRITE.*:$(stat -c %i /srv/nfs/export/records) " /proc/locks`)
 		l.shell(client, "! dmesg | grep 'lost .* locks'")
 		writers := l.records().Writers
-		if strings.Contains(l.Name(), "failed_disk") { // the server must pass the errors of its disk on
-			refused = writers[0].Errors
+		allowed := 0
+		if strings.Contains(l.Name(), "failed_disk") {
+			allowed = maxRefusedWrites
 		}
-		if len(writers) != 1 || writers[0].Errors > refused {
-			l.Errorf("the client has noticed more than a pause: %+v", writers)
+		if len(writers) != 1 || writers[0].Errors-errorsBefore > allowed {
+			l.Errorf("want one writer with at most %d errors after the earlier %d, got %+v", allowed, errorsBefore, writers)
 		}
+		errorsBefore = writers[0].Errors
 	})
 	l.step("a move with a full export keeps the lock", func(l storageLab) {
 		active, passive := l.settle()
