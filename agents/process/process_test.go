@@ -343,9 +343,11 @@ func TestStubbornProcessIsKilled(t *testing.T) {
 	req.Params["ready"], req.Params["kill-after"] = file, "100ms"
 	pid := r.started(req)
 	res := r.do(req, agents.Stop, "ok")
-	if took := res.Finished.Sub(res.Started); took < 100*time.Millisecond || took > 3*time.Second || alive(pid) {
+	took := res.Finished.Sub(res.Started)
+	if took < 100*time.Millisecond || alive(pid) {
 		t.Errorf("stop took %s, alive: %t", took, alive(pid))
 	}
+	testenv.Within(t, "the stop", took, 3*time.Second)
 }
 
 func TestStopSignal(t *testing.T) {

@@ -55,29 +55,21 @@ func TestHundred(t *testing.T) {
 		nodes = append(nodes, a.node)
 	}
 	t.Logf("%d processes started after %v", count, time.Since(began))
-	for {
-		s, err := first.client.Status(t.Context())
-		if err == nil {
-			members := 0
-			for _, n := range s.Nodes {
-				if n.Phase == "member" && n.Membership == "up" {
-					members++
-				}
-			}
-			if members == count {
-				all := time.Duration(0)
-				for _, used := range cpu(t, nodes) {
-					all += used
-				}
-				t.Logf("%d members after %v and %v of processor time, %d of them vote", members, time.Since(began), all, s.Cluster.Voters)
-				break
+	formed := first.until("all are members", func(s *api.Status) bool {
+		members := 0
+		for _, n := range s.Nodes {
+			if n.Phase == "member" && n.Membership == "up" {
+				members++
 			}
 		}
-		if time.Since(began) > 3*time.Minute {
-			t.Fatal("not formed within 3 minutes")
-		}
-		<-time.After(50 * time.Millisecond)
+		return members == count
+	})
+	testenv.Within(t, "forming the cluster", time.Since(began), 3*time.Minute)
+	all := time.Duration(0)
+	for _, used := range cpu(t, nodes) {
+		all += used
 	}
+	t.Logf("%d members after %v and %v of processor time, %d of them vote", count, time.Since(began), all, formed.Cluster.Voters)
 
 	<-time.After(time.Minute) // the last voters begin to vote, and memory that forming took is given back
 	before := cpu(t, nodes)
@@ -103,17 +95,16 @@ func TestHundred(t *testing.T) {
 	victim := nodes[count-1]
 	victim.kill()
 	killed := time.Now()
-	for {
+	var state string
+	testenv.Await(t, "the killed node is not up", func() bool {
 		c, err := first.client.Cluster(t.Context())
 		if err != nil {
 			t.Fatal(err)
 		}
-		if i := slices.IndexFunc(c.Members, func(m api.Member) bool { return m.Name == victim.name }); c.Members[i].State != "up" {
-			t.Logf("%s killed: %s after %v", victim.name, c.Members[i].State, time.Since(killed))
-			break
-		}
-		<-time.After(10 * time.Millisecond)
-	}
+		state = c.Members[slices.IndexFunc(c.Members, func(m api.Member) bool { return m.Name == victim.name })].State
+		return state != "up"
+	})
+	t.Logf("%s killed: %s after %v", victim.name, state, time.Since(killed))
 }
 
 func isDir(path string) bool {

@@ -174,7 +174,13 @@ func TestJobsBesideCron(t *testing.T) {
   prefers  = [n2]
 }`)
 	mustExec(t, c.lab, "n2", "systemd-run", "cron", "-f")
-	<-time.After(time.Until(time.Now().Truncate(time.Minute).Add(minutes*time.Minute + 5*time.Second)))
+	if !testenv.PollFor(minutes*time.Minute+testenv.Hang, func() bool {
+		cron, _ := c.lab.Read("n2", "/run/cron.stamps") // the files are missing until the first run
+		job, _ := c.lab.Read("n2", "/run/job.stamps")
+		return min(strings.Count(string(cron), "\n"), strings.Count(string(job), "\n")) >= minutes
+	}) {
+		t.Fatalf("cron or the job has not run %d times", minutes)
+	}
 	delay := func(file string) time.Duration {
 		var all []time.Duration
 		for stamp := range strings.FieldsSeq(mustExec(t, c.lab, "n2", "cat", file)) {
