@@ -8,6 +8,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/crm/api"
 	"github.com/holdfast-ha/holdfast/crm/hosts"
+	"github.com/holdfast-ha/holdfast/internal/testcluster"
 )
 
 type holdfast struct {
@@ -33,21 +34,11 @@ const fenceDevice = `fence "fence_hosts" "power" {
   %s
 }`
 
-const formCluster = `set -e
-if [ "$(hostname)" = n1 ]; then set -- init bench --address "$1"; else set -- join "$2" --address "$1"; fi
-crm cluster "$@" --name "$(hostname)"`
-
 func (holdfast) unit() string { return "holdfast" }
 
-func (h holdfast) start(ctx context.Context, lab *hosts.Lab, withIPv6 bool) (err error) {
-	var token string
-	for _, host := range lab.Hosts() {
-		if _, err := lab.Exec(ctx, host, "sh", "-c", formCluster, "sh", lab.Address(host, 0).String(), strings.TrimSpace(token)); err != nil {
-			return err
-		}
-		if token, err = lab.Exec(ctx, "n1", "crm", "cluster", "token"); err != nil {
-			return err
-		}
+func (h holdfast) start(ctx context.Context, lab *hosts.Lab, withIPv6 bool) error {
+	if err := testcluster.OnHosts("bench", lab, lab.Hosts(), 1).Form(ctx); err != nil {
+		return err
 	}
 	var meta string
 	if h.fenceTime != "" {
@@ -66,7 +57,7 @@ func (h holdfast) start(ctx context.Context, lab *hosts.Lab, withIPv6 bool) (err
 	if err := lab.Install("n1", hosts.File{Path: "/root/bench.hcl", Data: fmt.Appendf(nil, holdfastConfig, h.settings, fencing, service.Addr())}); err != nil {
 		return err
 	}
-	_, err = lab.Exec(ctx, "n1", "crm", "-y", "apply", "/root/bench.hcl")
+	_, err := lab.Exec(ctx, "n1", "crm", "-y", "apply", "/root/bench.hcl")
 	return err
 }
 

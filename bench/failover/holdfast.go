@@ -4,11 +4,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"strings"
 	"time"
 
 	"github.com/holdfast-ha/holdfast/crm/api"
 	"github.com/holdfast-ha/holdfast/crm/hosts"
+	"github.com/holdfast-ha/holdfast/internal/testcluster"
 )
 
 // holdfast runs its built-in agent as its own template has it.
@@ -27,18 +27,8 @@ defaults "resource" { resource-stickiness = 100 }
 `
 
 func (h holdfast) start(ctx context.Context, b *bed) error {
-	join := []string{"crm", "cluster", "init", "bench"}
-	for _, host := range b.lab.Hosts() {
-		if host != "n1" {
-			token, err := b.lab.Exec(ctx, "n1", "crm", "cluster", "token")
-			if err != nil {
-				return err
-			}
-			join = []string{"crm", "cluster", "join", strings.TrimSpace(token)}
-		}
-		if _, err := b.lab.Exec(ctx, host, append(join, "--name", host, "--address", b.lab.Address(host, 0).String())...); err != nil {
-			return err
-		}
+	if err := testcluster.OnHosts("bench", b.lab, b.lab.Hosts(), 1).Form(ctx); err != nil {
+		return err
 	}
 	if err := await(ctx, "three members", time.Minute, func(ctx context.Context) error { return h.settled(ctx, b) }); err != nil {
 		return err

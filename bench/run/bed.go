@@ -11,53 +11,35 @@ import (
 	"strings"
 	"time"
 
+	"github.com/holdfast-ha/holdfast/bench/internal/loopback"
 	"github.com/holdfast-ha/holdfast/crm/hosts"
 )
 
 // bed is a cluster, and the other servers of one measurement.
 type bed struct {
-	ctx      context.Context
-	crm, dir string
-	servers  []*exec.Cmd
+	ctx     context.Context
+	dir     string
+	cluster loopback.Cluster
+	servers []*exec.Cmd
 }
 
 // newBed returns when all nodes answer. The caller closes it, also after an error.
 func newBed(ctx context.Context, crm, parent string, nodes int) (b *bed, err error) {
-	b = &bed{ctx: ctx, crm: crm}
-	b.dir, err = os.MkdirTemp(parent, "run")
-	for i := 1; i <= nodes && err == nil; i++ {
-		err = b.addNode(i)
+	b = &bed{ctx: ctx}
+	if b.dir, err = os.MkdirTemp(parent, "run"); err != nil {
+		return b, err
 	}
-	if err == nil {
+	b.cluster = loopback.Cluster{CRM: crm, Dir: b.dir}
+	if err = b.cluster.Form(ctx, nodes); err == nil {
 		_, err = b.until(b.crmRun()...)
 	}
 	return b, err
 }
 
-func (b *bed) path(format string, args ...any) string {
-	return filepath.Join(b.dir, fmt.Sprintf(format, args...))
-}
+func (b *bed) path(name string) string { return filepath.Join(b.dir, name) }
 
-func (b *bed) socket(node int) string { return "--socket=" + b.path("r%d/crm.sock", node) }
-
-func (b *bed) crmRun() []string { return []string{b.crm, "run", b.socket(1), "--on=@all", "true"} }
-
-func (b *bed) addNode(i int) error {
-	address, err := hosts.LoopbackAddress()
-	if err != nil {
-		return err
-	}
-	state, verb, word := "--state-dir="+b.path("n%d", i), "init", "bench"
-	if i > 1 {
-		verb = "join"
-		if word, err = b.until(b.crm, "cluster", "token", b.socket(1)); err != nil {
-			return err
-		}
-	}
-	if _, err := b.until(b.crm, "cluster", verb, word, state, fmt.Sprint("--name=n", i), "--address="+address); err != nil {
-		return err
-	}
-	return b.serve(b.crm, "agent", state, "--run-dir="+b.path("r%d", i), b.socket(i))
+func (b *bed) crmRun() []string {
+	return []string{b.cluster.CRM, "run", "--socket=" + b.cluster.Socket(0), "--on=@all", "true"}
 }
 
 // startSSH starts an sshd and an open connection for each node, and returns the command of clush.
@@ -123,6 +105,7 @@ func (b *bed) until(words ...string) (string, error) {
 
 // close kills the servers, since their data is thrown away.
 func (b *bed) close() {
+	b.cluster.Kill()
 	for _, s := range b.servers {
 		_ = s.Process.Kill()
 	}

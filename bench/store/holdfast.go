@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -14,6 +13,7 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 	"go.uber.org/zap"
 
+	"github.com/holdfast-ha/holdfast/bench/internal/loopback"
 	"github.com/holdfast-ha/holdfast/internal/lists"
 )
 
@@ -37,36 +37,22 @@ func memberAddress(member int, port string) string {
 func (c *cluster) startHoldfast(ctx context.Context, protocol int) (leader string, err error) {
 	ports := lists.Map(c.addresses, func(a string) string { return a[strings.LastIndex(a, ":")+1:] })
 	c.name = "Holdfast"
-	file, socket := filepath.Join(c.dir, "store.hcl"), "--socket="+filepath.Join(c.dir, "r0", "crm.sock")
-	text := fmt.Sprintf(holdfastConfig, ports[members], ports[members+1])
-	var out []byte
-	err = os.WriteFile(file, []byte(text), 0o600)
-	crm := func(args ...string) error { // does nothing after an error
-		if err != nil {
-			return err
-		}
-		var failed error
-		if out, failed = exec.CommandContext(ctx, c.program, args...).Output(); failed != nil {
-			return fmt.Errorf("crm %s: %w", strings.Join(args[:2], " "), failed)
-		}
-		return nil
-	}
+	var addresses []string
 	for i := range members {
 		c.clientAddresses()[i] = memberAddress(i, ports[members+protocol])
-		name, run := fmt.Sprint("n", i), filepath.Join(c.dir, fmt.Sprint("r", i))
-		state, how := "--state-dir="+filepath.Join(c.dir, name), []string{"cluster", "init", "bench"}
-		if i > 0 {
-			err = crm("cluster", "token", socket)
-			how = []string{"cluster", "join", strings.TrimSpace(string(out))}
-		}
-		if err = crm(append(how, state, "--name="+name, "--address="+memberAddress(i, ports[i]))...); err != nil {
-			return "", err
-		}
-		if err = c.serve(c.program, "agent", state, "--run-dir="+run, "--socket="+filepath.Join(run, "crm.sock")); err == nil && i == 0 {
-			err = until(ctx, func() error { return crm("apply", file, "-y", socket) })
-		}
+		addresses = append(addresses, memberAddress(i, ports[i]))
 	}
+	daemons := loopback.Cluster{CRM: c.program, Dir: c.dir, Addresses: addresses}
+	err = daemons.Form(ctx, members)
+	c.servers = daemons.Daemons // also after an error, so that close kills them
 	if err != nil {
+		return "", err
+	}
+	file, text := filepath.Join(c.dir, "store.hcl"), fmt.Sprintf(holdfastConfig, ports[members], ports[members+1])
+	if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
+		return "", err
+	}
+	if _, err := daemons.Run(ctx, 0, "apply", file, "-y"); err != nil {
 		return "", err
 	}
 	asker, err := clientv3.New(clientv3.Config{Endpoints: []string{memberAddress(0, ports[members])}, Logger: zap.NewNop()})

@@ -7,11 +7,10 @@ import (
 	"net/netip"
 	"os"
 	"path/filepath"
-	"strings"
-	"time"
 
 	"github.com/holdfast-ha/holdfast/crm/api"
 	"github.com/holdfast-ha/holdfast/crm/hosts"
+	"github.com/holdfast-ha/holdfast/internal/testcluster"
 )
 
 // namespaces is the stage with hosts that have a network of their own.
@@ -49,37 +48,26 @@ func (n *namespaces) open(ctx context.Context, tell func(node, text string)) err
 	if err := n.lab.ServeFencing(hosts.FenceSocket, n.lab.Power()); err != nil {
 		return err
 	}
-	for _, name := range nodes {
-		if err := n.join(ctx, name, tell); err != nil {
-			return err
-		}
-	}
-	return nil
+	cluster := testcluster.OnHosts("demo", n.lab, nodes, 1)
+	cluster.Start = func(ctx context.Context, name string) error { return n.start(ctx, name, tell) }
+	return cluster.Form(ctx)
 }
 
-// join makes a host a member: the first one of a new cluster.
-func (n *namespaces) join(ctx context.Context, name string, tell func(node, text string)) error {
-	first := n.client(nodes[0])
-	defer first.Close()
-	address := n.lab.Address(name, 0).String()
-	command := []string{"crm", "cluster", "init", "demo"}
-	if name != nodes[0] {
-		token, err := first.Token(ctx, time.Minute)
-		if err != nil {
-			return err
-		}
-		command = []string{"crm", "cluster", "join", token.Token}
-	}
-	if _, err := n.lab.Exec(ctx, name, append(command, "--name", name, "--address", address, "--no-start")...); err != nil {
-		return err
-	}
+// start starts the daemon of a new member, and waits until the first node sees it.
+func (n *namespaces) start(ctx context.Context, name string, tell func(node, text string)) error {
 	if _, err := n.lab.Exec(ctx, name, "sh", "-c", "/etc/rc.local >/dev/null 2>&1 &"); err != nil {
 		return err
 	}
+	first := n.client(nodes[0])
+	defer first.Close()
 	if err := await(ctx, first, up(name)); err != nil {
 		return err
 	}
-	tell(name, fmt.Sprintf("is up: crm %s, address %s", strings.Join(command[1:3], " "), address))
+	verb := "join"
+	if name == nodes[0] {
+		verb = "init"
+	}
+	tell(name, fmt.Sprintf("is up: crm cluster %s, address %s", verb, n.lab.Address(name, 0)))
 	return nil
 }
 

@@ -15,6 +15,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/crm/api"
 	"github.com/holdfast-ha/holdfast/crm/hosts"
+	"github.com/holdfast-ha/holdfast/internal/testcluster"
 )
 
 var storeMiB = flag.Int("store-mib", 1024, "size of the store in TestALargeStoreDelaysNoFailover")
@@ -45,8 +46,10 @@ func TestALargeStoreDelaysNoFailover(t *testing.T) {
 	measured := apps.meter()
 
 	began, term := time.Now(), apps.raftTerm(ctx)
-	token := mustExec(t, c.lab, "n1", "crm", "cluster", "token")
-	mustExec(t, c.lab, "n3", "crm", "cluster", "join", token, "--name", "n3", "--address", c.lab.Address("n3", 0).String())
+	members := testcluster.OnHosts(c.name, c.lab, c.nodes, 1)
+	joining, cancel := context.WithTimeout(ctx, time.Minute)
+	defer cancel()
+	c.must(members.Add(joining, members.Nodes[2]))
 	apps.awaitAllKeys(ctx, "n3")
 	c.await("the new member votes", time.Minute, c.whole)
 	elections := apps.raftTerm(ctx) - term

@@ -18,6 +18,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/hosts"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/fencing/hostagent"
+	"github.com/holdfast-ha/holdfast/internal/testcluster"
 	"github.com/holdfast-ha/holdfast/internal/testenv"
 )
 
@@ -215,17 +216,9 @@ func (c *cluster) form(links int) {
 	t := c.t
 	t.Helper()
 	began := time.Now()
-	for _, name := range c.nodes {
-		command := []string{"crm", "cluster", "init", c.name}
-		if name != c.nodes[0] {
-			command = []string{"crm", "cluster", "join", mustExec(t, c.lab, c.nodes[0], "crm", "cluster", "token")}
-		}
-		command = append(command, "--name", name)
-		for link := range links {
-			command = append(command, "--address", c.lab.Address(name, link).String())
-		}
-		mustExec(t, c.lab, name, command...)
-	}
+	ctx, cancel := context.WithTimeout(t.Context(), time.Duration(len(c.nodes))*time.Minute)
+	defer cancel()
+	c.must(testcluster.OnHosts(c.name, c.lab, c.nodes, links).Form(ctx))
 	c.await("every node is a member", 20*time.Second, c.settled)
 	t.Logf("a cluster of %d after %v", len(c.nodes), time.Since(began).Round(time.Millisecond))
 }

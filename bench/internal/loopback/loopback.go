@@ -12,6 +12,8 @@ import (
 	"strings"
 	"syscall"
 	"time"
+
+	"github.com/holdfast-ha/holdfast/internal/testcluster"
 )
 
 // Cluster is the daemons of one binary. Nodes are counted from 0, and named from n1.
@@ -19,8 +21,13 @@ type Cluster struct {
 	CRM, Dir string
 	// Isolated gives each daemon its own PID namespace and /proc, as on separate machines. It needs root.
 	Isolated bool
-	Daemons  []*exec.Cmd
+	// Addresses, if set, has an address for each node. By default, free ones are chosen.
+	Addresses []string
+	Daemons   []*exec.Cmd
 }
+
+// Socket is the path of a node's API socket.
+func (c *Cluster) Socket(node int) string { return c.path(node, "run/crm.sock") }
 
 func (c *Cluster) path(node int, name string) string {
 	return filepath.Join(c.Dir, fmt.Sprint("n", node+1), name)
@@ -31,7 +38,7 @@ func (c *Cluster) Command(ctx context.Context, node int, args ...string) *exec.C
 	cmd := exec.CommandContext(ctx, c.CRM, args...)
 	cmd.Env = []string{ // no setting of the Go runtime is passed on
 		"PATH=" + os.Getenv("PATH"), "HOME=" + c.Dir,
-		"HOLDFAST_STATE=" + c.path(node, "state"), "HOLDFAST_RUN=" + c.path(node, "run"), "HOLDFAST_SOCKET=" + c.path(node, "run/crm.sock"),
+		"HOLDFAST_STATE=" + c.path(node, "state"), "HOLDFAST_RUN=" + c.path(node, "run"), "HOLDFAST_SOCKET=" + c.Socket(node),
 	}
 	return cmd
 }
@@ -47,32 +54,27 @@ func (c *Cluster) Run(ctx context.Context, node int, args ...string) (string, er
 
 // Form creates the cluster and joins its nodes one after the other.
 func (c *Cluster) Form(ctx context.Context, nodes int) error {
+	numbers := map[string]int{}
+	cluster := testcluster.Cluster{
+		Name: "bench",
+		Run: func(ctx context.Context, name string, argv ...string) (string, error) {
+			return c.Run(ctx, numbers[name], argv[1:]...)
+		},
+		Start: func(ctx context.Context, name string) error { return c.start(ctx, numbers[name]) },
+	}
 	for node := range nodes {
-		address, err := freeAddress(node)
+		address, err := c.address(node)
 		if err != nil {
 			return err
 		}
-		args := []string{"cluster", "init", "bench"}
-		if node > 0 {
-			token, err := c.Run(ctx, 0, "cluster", "token")
-			if err != nil {
-				return err
-			}
-			args = []string{"cluster", "join", token}
-		}
-		if _, err := c.Run(ctx, node, append(args, "--name", fmt.Sprint("n", node+1), "--address", address)...); err != nil {
-			return err
-		}
-		if err := c.start(ctx, node); err != nil {
-			return err
-		}
-		if err := c.Await(ctx, node, "seen by"); err != nil {
-			return err
-		}
+		name := fmt.Sprint("n", node+1)
+		numbers[name] = node
+		cluster.Nodes = append(cluster.Nodes, testcluster.Node{Name: name, Addresses: []string{address}})
 	}
-	return nil
+	return cluster.Form(ctx)
 }
 
+// start returns when the daemon takes part in the cluster.
 func (c *Cluster) start(ctx context.Context, node int) error {
 	log, err := os.Create(c.path(node, "log"))
 	if err != nil {
@@ -89,7 +91,7 @@ func (c *Cluster) start(ctx context.Context, node int) error {
 		return err
 	}
 	c.Daemons = append(c.Daemons, daemon)
-	return nil
+	return c.Await(ctx, node, "seen by")
 }
 
 // Await waits until a node's 'crm cluster status' contains a text.
@@ -117,8 +119,11 @@ func (c *Cluster) Kill() {
 	}
 }
 
-// freeAddress uses a separate IP address for each node, so that no other node's connection takes the port.
-func freeAddress(node int) (string, error) {
+// address uses a separate IP address for each node, so that no other node's connection takes the port.
+func (c *Cluster) address(node int) (string, error) {
+	if c.Addresses != nil {
+		return c.Addresses[node], nil
+	}
 	l, err := net.Listen("tcp", fmt.Sprintf("127.0.%d.%d:0", 1+node/250, 1+node%250))
 	if err != nil {
 		return "", err

@@ -25,6 +25,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/lab/vm"
 	"github.com/holdfast-ha/holdfast/fencing/hostagent"
 	"github.com/holdfast-ha/holdfast/internal/lists"
+	"github.com/holdfast-ha/holdfast/internal/testcluster"
 )
 
 // What the keeper inherits from 'crm lab up', beside the usual three.
@@ -265,15 +266,11 @@ func (k *keeper) form(ctx context.Context, members []string) error {
 // so they join concurrently, and the steps are reported.
 func (k *keeper) joinAll(ctx context.Context, members []string) error {
 	first, others := members[0], members[1:]
-	join := func(name string) error { return k.join(ctx, name, first) }
+	cluster := testcluster.Cluster{Name: k.options.clusterOf(first), Nodes: lists.Map(members, k.member), Run: k.machines.Exec}
 	if k.vms == nil {
-		for _, name := range members {
-			if err := join(name); err != nil {
-				return err
-			}
-		}
-		return nil
+		return cluster.Form(ctx)
 	}
+	join := func(name string) error { return cluster.Add(ctx, k.member(name)) }
 	k.tell("creating the cluster on %s", first)
 	if err := join(first); err != nil {
 		return err
@@ -294,31 +291,18 @@ func (k *keeper) apply(ctx context.Context, node, path, text string) error {
 	return err
 }
 
-// join makes a host a member. The first node makes the cluster.
-func (k *keeper) join(ctx context.Context, name, first string) error {
-	command := []string{"crm", "cluster", "init", k.options.clusterOf(name)}
-	if name != first {
-		token, err := k.machines.Exec(ctx, first, "crm", "cluster", "token")
-		if err != nil {
-			return err
-		}
-		command = []string{"crm", "cluster", "join", strings.TrimSpace(token)}
-		if name == Witness {
-			command[1] = "witness"
-		} else if slices.ContainsFunc(k.options.Nodes, func(n Node) bool { return n.Name == name && n.Observer }) {
-			command = append(command, "--observer")
-		}
-	}
-	command = append(command, "--name", name)
+// member describes how a host joins its cluster.
+func (k *keeper) member(name string) testcluster.Node {
+	observer := slices.ContainsFunc(k.options.Nodes, func(n Node) bool { return n.Name == name && n.Observer })
+	node := testcluster.Node{Name: name, Witness: name == Witness, Observer: observer}
 	for link := range cmp.Or(k.options.Members, k.options.Links) {
 		address := k.lab.Address(name, link).String()
 		if ports := k.options.Ports; link < len(ports) && name != Witness { // which has a port of its own
 			address = netip.AddrPortFrom(k.lab.Address(name, link), uint16(ports[link])).String()
 		}
-		command = append(command, "--address", address)
+		node.Addresses = append(node.Addresses, address)
 	}
-	_, err := k.machines.Exec(ctx, name, command...)
-	return err
+	return node
 }
 
 // awaitMembers waits until every node takes part.
