@@ -8,6 +8,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/agents/balance/internal/nft"
 	"github.com/holdfast-ha/holdfast/agents/balance/internal/table"
+	"github.com/holdfast-ha/holdfast/internal/sleep"
 	"github.com/holdfast-ha/holdfast/internal/thread"
 )
 
@@ -49,7 +50,7 @@ func (a *Agent) liveLookouts() []*lookout {
 // lookForAnswers runs while there is a lookout.
 func (a *Agent) lookForAnswers() {
 	for rest := unansweredEvery; ; {
-		pause(a.life, rest)
+		_ = sleep.For(a.life, rest)
 		all := a.liveLookouts()
 		if len(all) == 0 {
 			return

@@ -15,6 +15,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/agents"
 	"github.com/holdfast-ha/holdfast/agents/balance/internal/table"
+	"github.com/holdfast-ha/holdfast/internal/sleep"
 )
 
 // awaitPoll is how often a node that could not start a virtual server looks at its settings.
@@ -142,7 +143,7 @@ func (a *Agent) Await(ctx context.Context, req agents.Request) bool {
 		return false
 	}
 	for ctx.Err() == nil {
-		if pause(ctx, awaitPoll); ctx.Err() == nil && a.lacks(s).Code == agents.OK {
+		if sleep.For(ctx, awaitPoll) == nil && a.lacks(s).Code == agents.OK {
 			return true
 		}
 	}

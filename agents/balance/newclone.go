@@ -6,6 +6,8 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"github.com/holdfast-ha/holdfast/internal/sleep"
 )
 
 // A unit may count as started before it listens. A reload that names its clone would then replace servers that
@@ -22,7 +24,7 @@ func (r *resource) awaitNewClone(ctx context.Context, s Service, limit time.Dura
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
 	for ctx.Err() == nil && r.servesWithout(ctx, s.Clone) && r.agent.anyFails(ctx, s) {
-		pause(ctx, clonePoll)
+		_ = sleep.For(ctx, clonePoll)
 	}
 }
 

@@ -4,6 +4,8 @@ import (
 	"context"
 	"maps"
 	"time"
+
+	"github.com/holdfast-ha/holdfast/internal/sleep"
 )
 
 const (
@@ -22,7 +24,7 @@ func (d *director) record(ctx context.Context) {
 		select {
 		case <-ctx.Done():
 		case <-d.unrecorded:
-			pause(ctx, gathering)
+			_ = sleep.For(ctx, gathering)
 		}
 		stopped = ctx.Err() != nil
 		cluster, all := d.agent.cluster(), d.judge.all()
@@ -34,18 +36,11 @@ func (d *director) record(ctx context.Context) {
 		cancel()
 		if err != nil || !maps.EqualFunc(all, cluster.Verdicts(d.name), sameVerdict) {
 			d.agent.log.Debug("server check results are not recorded in the cluster log yet", "resource", d.name, "error", err)
-			pause(ctx, time.Second)
+			_ = sleep.For(ctx, time.Second)
 		}
 	}
 }
 
 func sameVerdict(a, b Verdict) bool {
 	return a.Good == b.Good && a.Since == b.Since && a.Away == b.Away && a.Server == b.Server && a.Checks == b.Checks
-}
-
-func pause(ctx context.Context, d time.Duration) {
-	select {
-	case <-ctx.Done():
-	case <-time.After(d):
-	}
 }

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/agents"
+	"github.com/holdfast-ha/holdfast/internal/sleep"
 )
 
 // Forever is the delay of an operation that hangs.
@@ -110,17 +111,10 @@ func (a *Agent) History() string {
 func (a *Agent) Run(ctx context.Context, req agents.Request) agents.Result {
 	op := a.Begin(req, time.Now())
 	limit := min(op.Takes, max(req.Timeout, 0))
-	timer := time.NewTimer(limit)
-	defer timer.Stop()
-	if ctx.Err() != nil {
+	if sleep.For(ctx, limit) != nil {
 		return op.Abandon(time.Now(), agents.Cancelled)
 	}
-	select {
-	case <-ctx.Done():
-		return op.Abandon(time.Now(), agents.Cancelled)
-	case <-timer.C:
-		return op.End(time.Now())
-	}
+	return op.End(time.Now())
 }
 
 // Check reports a delay that can never be right.

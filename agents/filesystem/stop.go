@@ -12,6 +12,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/agents"
 	"github.com/holdfast-ha/holdfast/agents/internal/outcome"
+	"github.com/holdfast-ha/holdfast/internal/sleep"
 )
 
 // stop unmounts the file system, with all that is mounted below it.
@@ -129,10 +130,7 @@ func (u *unmounting) tellWait(now time.Time, why func() error) {
 // wait sleeps until the next attempt, but not beyond the time to give up, and
 // returns how long to wait after that one.
 func (u *unmounting) wait(ctx context.Context, pause time.Duration) time.Duration {
-	select {
-	case <-ctx.Done():
-	case <-time.After(min(pause, max(time.Until(u.end), 0)+time.Millisecond)):
-	}
+	_ = sleep.For(ctx, min(pause, max(time.Until(u.end), 0)+time.Millisecond))
 	return min(2*pause, 100*time.Millisecond)
 }
 

@@ -10,6 +10,7 @@ import (
 	"github.com/holdfast-ha/holdfast/agents/internal/mysqlconn"
 	"github.com/holdfast-ha/holdfast/agents/internal/replicated"
 	"github.com/holdfast-ha/holdfast/internal/datagate"
+	"github.com/holdfast-ha/holdfast/internal/sleep"
 )
 
 // A replica's data is compared with the primary's before it connects, every few seconds, and before a copy replaces it.
@@ -137,7 +138,7 @@ func (a *Agent) admit(ctx context.Context, op operation, c session, n Node) erro
 			a.settle(ctx, op, now)
 			return nil
 		}
-		if !errors.Is(err, errNotWritable) || time.Since(began) > beatEvery || replicated.Pause(brief, 5*time.Millisecond) != nil {
+		if !errors.Is(err, errNotWritable) || time.Since(began) > beatEvery || sleep.For(brief, 5*time.Millisecond) != nil {
 			return primaryError{n.Name, err}
 		}
 	}
@@ -184,7 +185,7 @@ func (a *Agent) compareAgain(op operation) error {
 	}
 	now, err := a.compare(ctx, op, c, n, true)
 	if err == nil && now.Extra != "" && op.hold.view.standing().Extra == "" { // a term is in the binary log just before its row is visible
-		_ = replicated.Pause(ctx, 100*time.Millisecond)
+		_ = sleep.For(ctx, 100*time.Millisecond)
 		now, err = a.compare(ctx, op, c, n, true)
 	}
 	if err != nil {

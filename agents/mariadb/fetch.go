@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/agents/internal/replicated"
+	"github.com/holdfast-ha/holdfast/internal/sleep"
 )
 
 // fetch takes what this replica lacks from another one. A server connects again by itself after an
@@ -20,7 +21,7 @@ func (a *Agent) fetch(ctx context.Context, op operation, c session, from other) 
 		if err == nil && !received.Covers(from.at) && status["Slave_IO_Running"] == "No" && status["Last_IO_Errno"] != "0" {
 			return fmt.Errorf("replication has stopped: %s", ioError(status))
 		}
-		return replicated.Pause(ctx, 5*time.Millisecond)
+		return sleep.For(ctx, 5*time.Millisecond)
 	})
 }
 

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/agents/internal/replicated"
+	"github.com/holdfast-ha/holdfast/internal/sleep"
 )
 
 // A client's lock can keep a replica from applying what it receives. Mostly it is a backup's: FLUSH TABLES
@@ -156,7 +157,7 @@ func (a *Agent) releaseMeanwhile(ctx context.Context, op operation) (stop func()
 	ended := make(chan struct{})
 	go func() {
 		defer close(ended)
-		for replicated.Pause(ctx, beatEvery) == nil { // InnoDB renews INNODB_TRX only after 100 ms without a question
+		for sleep.For(ctx, beatEvery) == nil { // InnoDB renews INNODB_TRX only after 100 ms without a question
 			look(false)
 		}
 	}()

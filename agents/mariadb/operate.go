@@ -11,6 +11,7 @@ import (
 	"github.com/holdfast-ha/holdfast/agents/internal/mysqlconn"
 	"github.com/holdfast-ha/holdfast/agents/internal/replicated"
 	"github.com/holdfast-ha/holdfast/internal/datagate"
+	"github.com/holdfast-ha/holdfast/internal/sleep"
 )
 
 // start makes a replica run. Where its data has to be copied first, or another node takes over,
@@ -353,7 +354,7 @@ func (a *Agent) handOver(ctx context.Context, op operation, c session) {
 				return
 			}
 		}
-		_ = replicated.Pause(short, 20*time.Millisecond)
+		_ = sleep.For(short, 20*time.Millisecond)
 	}
 	op.log.Info("no replica has received all transactions from this primary")
 }

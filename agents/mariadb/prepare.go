@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/agents/internal/replicated"
+	"github.com/holdfast-ha/holdfast/internal/sleep"
 )
 
 type job = replicated.Job
@@ -128,7 +129,7 @@ func (a *Agent) awaitData(ctx context.Context, op operation, j *job) error {
 			}
 		}
 		j.Now(!ending, "%s is in use by %s", op.s.data, who) // a start outwaits a killed process
-		if err := replicated.Pause(ctx, 200*time.Millisecond); err != nil {
+		if err := sleep.For(ctx, 200*time.Millisecond); err != nil {
 			return err
 		}
 	}
@@ -159,7 +160,7 @@ func (a *Agent) succession(ctx context.Context, op operation, j *job) (Record, e
 			return rec, err
 		}
 		j.Now(true, "the server is waiting for another node to become primary")
-		if err := replicated.Pause(ctx, 50*time.Millisecond); err != nil {
+		if err := sleep.For(ctx, 50*time.Millisecond); err != nil {
 			return rec, err
 		}
 	}
@@ -290,7 +291,7 @@ func (a *Agent) fill(ctx context.Context, op operation, j *job) error {
 // changes.
 func (op operation) awaitRetry(ctx context.Context, failure error) error {
 	for until := time.Now().Add(loginEvery); ; {
-		if err := replicated.Pause(ctx, 200*time.Millisecond); err != nil {
+		if err := sleep.For(ctx, 200*time.Millisecond); err != nil {
 			return err
 		}
 		if !refused(failure) || op.password() != op.s.replPass || time.Now().After(until) {

@@ -14,6 +14,7 @@ import (
 	"github.com/holdfast-ha/holdfast/agents"
 	"github.com/holdfast-ha/holdfast/agents/internal/mysqlconn"
 	"github.com/holdfast-ha/holdfast/agents/internal/replicated"
+	"github.com/holdfast-ha/holdfast/internal/sleep"
 )
 
 // promote makes a primary of the replica. The server takes no writes until the cluster's
@@ -155,7 +156,7 @@ func (a *Agent) qualify(ctx context.Context, op operation, c session, rec Record
 		if all, err = a.askAll(ctx, op, c, rec, asked); err == nil || !must {
 			break
 		}
-		if refused(err) || replicated.Pause(ctx, 50*time.Millisecond) != nil { // a refused account does not pass by itself
+		if refused(err) || sleep.For(ctx, 50*time.Millisecond) != nil { // a refused account does not pass by itself
 			return false, err
 		}
 	}
@@ -220,7 +221,7 @@ func (s *settings) awaitApplied(ctx context.Context, o other) error {
 		if _, err := c.value(ctx, gtidWait+mysqlconn.Literal(status["Gtid_IO_Pos"])+", 1)"); err != nil {
 			return err
 		}
-		return replicated.Pause(ctx, time.Millisecond)
+		return sleep.For(ctx, time.Millisecond)
 	})
 }
 
@@ -335,7 +336,7 @@ func (a *Agent) stopReceiving(ctx context.Context, op operation) <-chan struct{}
 
 // reach waits until a replica has applied all up to a position.
 func (c session) reach(ctx context.Context, target position) error {
-	return c.reachBy(ctx, target, func(map[string]string) error { return replicated.Pause(ctx, 5*time.Millisecond) })
+	return c.reachBy(ctx, target, func(map[string]string) error { return sleep.For(ctx, 5*time.Millisecond) })
 }
 
 // reachBy is reach with another way to wait, which gets SHOW SLAVE STATUS.

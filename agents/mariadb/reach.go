@@ -13,6 +13,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/agents/internal/mysqlconn"
 	"github.com/holdfast-ha/holdfast/agents/internal/replicated"
+	"github.com/holdfast-ha/holdfast/internal/sleep"
 )
 
 // Servers are probed with a full login, because MariaDB blocks a host whose connections end before that
@@ -91,7 +92,7 @@ func (a *Agent) tryReplicas(ctx context.Context, op operation, c session) {
 		if n, _ := replicated.Find(a.cfg.Cluster, replicated.NodeOf(r)); connected(n.Name) {
 			tries.Go(func() {
 				if op.s.probe(brief, n) != nil {
-					_ = replicated.Pause(brief, beatEvery) // a server that shuts down stops listening first
+					_ = sleep.For(brief, beatEvery) // a server that shuts down stops listening first
 					failures[i] = op.s.probe(brief, n)
 				}
 			})

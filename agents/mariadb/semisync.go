@@ -10,6 +10,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/agents"
 	"github.com/holdfast-ha/holdfast/agents/internal/replicated"
+	"github.com/holdfast-ha/holdfast/internal/sleep"
 )
 
 // One thread of a primary reads the replicas' confirmations. Turning semi-synchronous replication off
@@ -36,7 +37,7 @@ func (c session) semiSyncOff(ctx context.Context, pid int) error {
 		if slices.ContainsFunc(before, func(id string) bool { return !slices.Contains(now, id) }) {
 			break
 		}
-		if err := replicated.Pause(ctx, time.Millisecond); err != nil {
+		if err := sleep.For(ctx, time.Millisecond); err != nil {
 			return err
 		}
 	}

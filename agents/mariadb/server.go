@@ -12,6 +12,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/agents/internal/replicated"
 	"github.com/holdfast-ha/holdfast/internal/proc"
+	"github.com/holdfast-ha/holdfast/internal/sleep"
 )
 
 // never is the longest time for which a commit can wait (rpl_semi_sync_master_timeout, in ms).
@@ -110,7 +111,7 @@ func (a *Agent) shutDown(ctx context.Context, s settings, grace time.Duration) (
 		if err != nil && !errors.Is(err, syscall.ESRCH) {
 			return killed, fmt.Errorf("server %d cannot be signalled: %w", pid, err)
 		}
-		if err := replicated.Pause(ctx, pause); err != nil {
+		if err := sleep.For(ctx, pause); err != nil {
 			return killed, fmt.Errorf("server %d is still running: %w", pid, err)
 		}
 	}

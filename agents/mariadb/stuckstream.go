@@ -8,7 +8,7 @@ import (
 
 	"github.com/go-sql-driver/mysql"
 
-	"github.com/holdfast-ha/holdfast/agents/internal/replicated"
+	"github.com/holdfast-ha/holdfast/internal/sleep"
 )
 
 // If a primary refuses its only semi-synchronous replica just after the stream has begun, the stream may end before the
@@ -58,7 +58,7 @@ func (c session) freeStuckStream(ctx context.Context, op operation) error {
 	defer conn.Close()
 	_, err = socket.Write([]byte(dumpRequest))
 	for err == nil && c.hasStuckStream(ctx) {
-		err = replicated.Pause(ctx, 10*time.Millisecond)
+		err = sleep.For(ctx, 10*time.Millisecond)
 	}
 	return err
 }

@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/holdfast-ha/holdfast/agents/internal/replicated"
+	"github.com/holdfast-ha/holdfast/internal/sleep"
 )
 
 // An XA transaction enters the binary log when it is prepared, and a snapshot's rows when it is
@@ -55,7 +55,7 @@ func (v *snapshot) beginComplete(ctx context.Context, s settings, n Node) error 
 		if err := v.conn.exec(ctx, "ROLLBACK"); err != nil {
 			return err
 		}
-		if err := replicated.Pause(ctx, 50*time.Millisecond); err != nil {
+		if err := sleep.For(ctx, 50*time.Millisecond); err != nil {
 			return err
 		}
 	}

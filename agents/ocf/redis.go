@@ -12,6 +12,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/agents"
 	"github.com/holdfast-ha/holdfast/internal/proc"
+	"github.com/holdfast-ha/holdfast/internal/sleep"
 )
 
 // The agent redis of resource-agents 4.12 does not notice that its server has exited, as after a typo in
@@ -32,10 +33,8 @@ func whileServerLives(ctx context.Context, req agents.Request) (context.Context,
 	ctx, cancel := context.WithCancelCause(ctx)
 	go func() {
 		for missed := 0; missed < redisLooks; {
-			select {
-			case <-ctx.Done():
+			if sleep.For(ctx, time.Second) != nil {
 				return
-			case <-time.After(time.Second):
 			}
 			if missed++; namesAProcess(pidFile) {
 				missed = 0

@@ -13,8 +13,8 @@ import (
 
 	"github.com/jackc/pgx/v5/pgconn"
 
-	"github.com/holdfast-ha/holdfast/agents/internal/replicated"
 	"github.com/holdfast-ha/holdfast/internal/proc"
+	"github.com/holdfast-ha/holdfast/internal/sleep"
 )
 
 // A server cannot change its config_file without a restart. Servers that already replicate are therefore adopted in
@@ -119,7 +119,7 @@ func (a *Agent) adopt(ctx context.Context, op operation, c session, r *running, 
 	op.hold.system.Store(&at.system)
 	follow := ""
 	for !primary && follow == "" {
-		if follow = a.leader(ctx, op, false); follow == "" && replicated.Pause(ctx, 20*time.Millisecond) != nil {
+		if follow = a.leader(ctx, op, false); follow == "" && sleep.For(ctx, 20*time.Millisecond) != nil {
 			return errors.New("there is no primary that it can follow")
 		}
 	}
@@ -137,7 +137,7 @@ func (a *Agent) adopt(ctx context.Context, op operation, c session, r *running, 
 		} else if row[0] == a.ownConfig(op.s) {
 			break
 		}
-		_ = replicated.Pause(ctx, 2*time.Millisecond) // the query reports the end of the time
+		_ = sleep.For(ctx, 2*time.Millisecond) // the query reports the end of the time
 	}
 	op.log.Info("adopted the running server", "primary", primary)
 	if primary {

@@ -14,8 +14,8 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"github.com/holdfast-ha/holdfast/agents/internal/replicated"
 	"github.com/holdfast-ha/holdfast/internal/lists"
+	"github.com/holdfast-ha/holdfast/internal/sleep"
 )
 
 // With archive_mode = on, a server archives only the WAL that it has written itself. The segments that a primary has
@@ -114,7 +114,7 @@ func (a *Agent) tendArchive(ctx context.Context, op operation) {
 				pause *= 3
 			}
 		}
-		if replicated.Pause(ctx, pause) != nil {
+		if sleep.For(ctx, pause) != nil {
 			return
 		}
 	}

@@ -15,8 +15,8 @@ import (
 
 	"github.com/jackc/pgx/v5/pgconn"
 
-	"github.com/holdfast-ha/holdfast/agents/internal/replicated"
 	"github.com/holdfast-ha/holdfast/internal/plain"
+	"github.com/holdfast-ha/holdfast/internal/sleep"
 )
 
 // session is a connection to a server.
@@ -103,7 +103,7 @@ func (s *settings) localTo(ctx context.Context, r *running, database string) (se
 	cfg.DialFunc = func(ctx context.Context, _, _ string) (net.Conn, error) {
 		for {
 			conn, err := dialAs(o, path)
-			if !errors.Is(err, syscall.EAGAIN) || replicated.Pause(ctx, 10*time.Millisecond) != nil {
+			if !errors.Is(err, syscall.EAGAIN) || sleep.For(ctx, 10*time.Millisecond) != nil {
 				return conn, err
 			}
 		}

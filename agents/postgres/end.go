@@ -8,8 +8,8 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/holdfast-ha/holdfast/agents/internal/replicated"
 	"github.com/holdfast-ha/holdfast/internal/proc"
+	"github.com/holdfast-ha/holdfast/internal/sleep"
 )
 
 // A shutdown may take minutes for its checkpoint, but the postmaster writes "stopping" into postmaster.pid
@@ -68,7 +68,7 @@ func end(ctx context.Context, data string, grace time.Duration, dispensable []in
 		if err != nil && !errors.Is(err, syscall.ESRCH) {
 			return how, fmt.Errorf("server %d cannot be signalled: %w", r.pid, err)
 		}
-		if err := replicated.Pause(ctx, pause); err != nil {
+		if err := sleep.For(ctx, pause); err != nil {
 			return how, fmt.Errorf("server %d is still running: %w", r.pid, err)
 		}
 	}

@@ -16,6 +16,7 @@ import (
 	"github.com/holdfast-ha/holdfast/agents"
 	"github.com/holdfast-ha/holdfast/agents/internal/replicated"
 	"github.com/holdfast-ha/holdfast/internal/lists"
+	"github.com/holdfast-ha/holdfast/internal/sleep"
 )
 
 // With wal_level = logical, each replica holds a copy of the primary's logical slots. From version 17, the server
@@ -96,7 +97,7 @@ func (a *Agent) makeSlot(ctx context.Context, op operation, primary Node) string
 
 // tendSlots runs beside the watch, because advancing a slot can take long.
 func (a *Agent) tendSlots(ctx context.Context, op operation) {
-	for ; ctx.Err() == nil; _ = replicated.Pause(ctx, slotsEvery) {
+	for ; ctx.Err() == nil; _ = sleep.For(ctx, slotsEvery) {
 		op.s = *op.hold.latest.Load()
 		if found, _ := filepath.Glob(filepath.Join(op.s.data, "pg_replslot", slotPrefix+"*")); !op.s.decodes() && found == nil {
 			op.hold.view.slotless.Is("")

@@ -15,6 +15,7 @@ import (
 	"github.com/holdfast-ha/holdfast/agents/internal/replicated"
 	"github.com/holdfast-ha/holdfast/internal/datagate"
 	"github.com/holdfast-ha/holdfast/internal/durable"
+	"github.com/holdfast-ha/holdfast/internal/sleep"
 )
 
 type job = replicated.Job
@@ -291,7 +292,7 @@ func (a *Agent) prepare(ctx context.Context, op operation, j *job) error {
 		} else if done, err := a.fill(ctx, op, j, rec); done || err != nil {
 			return err
 		}
-		if err := replicated.Pause(ctx, 200*time.Millisecond); err != nil {
+		if err := sleep.For(ctx, 200*time.Millisecond); err != nil {
 			return err
 		}
 	}

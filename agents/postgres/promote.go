@@ -13,6 +13,7 @@ import (
 	"github.com/holdfast-ha/holdfast/agents"
 	"github.com/holdfast-ha/holdfast/agents/internal/replicated"
 	"github.com/holdfast-ha/holdfast/internal/datagate"
+	"github.com/holdfast-ha/holdfast/internal/sleep"
 )
 
 // promote makes a primary of the replica.
@@ -120,7 +121,7 @@ func (a *Agent) settle(ctx context.Context, op operation, c session, r *running)
 				return replicated.Says(agents.OK, "%s", why)
 			}
 		}
-		if err := replicated.Pause(ctx, 2*time.Millisecond); err != nil { // the server takes a signal
+		if err := sleep.For(ctx, 2*time.Millisecond); err != nil { // the server takes a signal
 			return err
 		}
 	}
@@ -140,7 +141,7 @@ func turn(ctx context.Context, op operation, c session) error {
 			c.resolve(ctx, op, c.conflict(ctx), "this replica is being promoted")
 			looked = time.Now()
 		}
-		if err := replicated.Pause(ctx, 3*time.Millisecond); err != nil {
+		if err := sleep.For(ctx, 3*time.Millisecond); err != nil {
 			return fmt.Errorf("the recovery has not finished: %w", err)
 		}
 	}
@@ -207,7 +208,7 @@ func (a *Agent) gather(ctx context.Context, op operation, c session, r *running,
 		if mine > ended || time.Now().After(limit) {
 			return nil
 		}
-		if err := replicated.Pause(ctx, 50*time.Millisecond); err != nil { // the former primary comes back as a replica
+		if err := sleep.For(ctx, 50*time.Millisecond); err != nil { // the former primary comes back as a replica
 			return err
 		}
 	}
@@ -297,7 +298,7 @@ func (a *Agent) catchUp(ctx context.Context, op operation, c session, r *running
 		if err != nil || mine >= from.end {
 			return err == nil, err
 		}
-		if err := replicated.Pause(ctx, 5*time.Millisecond); err != nil {
+		if err := sleep.For(ctx, 5*time.Millisecond); err != nil {
 			return false, err
 		}
 	}

@@ -9,8 +9,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/holdfast-ha/holdfast/agents/internal/replicated"
 	"github.com/holdfast-ha/holdfast/internal/proc"
+	"github.com/holdfast-ha/holdfast/internal/sleep"
 )
 
 // A server that was started with pg_ctlcluster or systemctl is the main process of a unit. When it ends,
@@ -35,7 +35,7 @@ func awaitUnit(ctx context.Context, unit string, pid int, limit time.Duration) {
 	defer cancel()
 	for {
 		out, err := exec.CommandContext(ctx, "systemctl", "show", "--property=ActiveState,MainPID", "--", unit).Output()
-		if err != nil || atRest(string(out), pid) || replicated.Pause(ctx, 20*time.Millisecond) != nil {
+		if err != nil || atRest(string(out), pid) || sleep.For(ctx, 20*time.Millisecond) != nil {
 			return
 		}
 	}

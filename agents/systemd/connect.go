@@ -12,6 +12,8 @@ import (
 	"time"
 
 	"github.com/godbus/dbus/v5"
+
+	"github.com/holdfast-ha/holdfast/internal/sleep"
 )
 
 const (
@@ -66,12 +68,8 @@ func (a *Agent) do(ctx context.Context, f func(*link) error) error {
 		if errors.Is(err, errShut) {
 			return err
 		}
-		timer := time.NewTimer(pause)
-		select {
-		case <-ctx.Done():
-			timer.Stop()
+		if sleep.For(ctx, pause) != nil {
 			return fmt.Errorf("no answer from systemd: %w (last: %v)", ctx.Err(), err)
-		case <-timer.C:
 		}
 		pause = min(2*pause, 200*time.Millisecond)
 	}

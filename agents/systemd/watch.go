@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/agents"
+	"github.com/holdfast-ha/holdfast/internal/sleep"
 )
 
 // detail is how long the news of a dead main process waits for systemd to say
@@ -24,10 +25,7 @@ func (a *Agent) Watch(ctx context.Context, req agents.Request, emit func(agents.
 	for ctx.Err() == nil {
 		if err := w.follow(ctx, name); ctx.Err() == nil {
 			w.log.Warn("cannot watch the unit; retrying", "error", err)
-			select {
-			case <-ctx.Done():
-			case <-time.After(absence):
-			}
+			_ = sleep.For(ctx, absence)
 		}
 	}
 	return nil

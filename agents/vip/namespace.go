@@ -9,12 +9,12 @@ import (
 	"path/filepath"
 	"slices"
 	"sync"
-	"time"
 
 	"golang.org/x/sys/unix"
 
 	"github.com/holdfast-ha/holdfast/agents"
 	"github.com/holdfast-ha/holdfast/agents/internal/outcome"
+	"github.com/holdfast-ha/holdfast/internal/sleep"
 	"github.com/holdfast-ha/holdfast/internal/thread"
 )
 
@@ -145,10 +145,8 @@ func (n *namespace) perform(ctx context.Context, op operation, cfg config) (r ag
 // awaitDeletion returns when the name leads to this namespace no longer, or ctx ends.
 func (n *namespace) awaitDeletion(ctx context.Context) {
 	for {
-		select {
-		case <-ctx.Done():
+		if sleep.For(ctx, unseen) != nil {
 			return
-		case <-time.After(unseen):
 		}
 		if now, err := os.Stat(filepath.Join(namespaceDir, n.name)); err != nil || !os.SameFile(now, n.info) {
 			return

@@ -7,6 +7,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/agents"
 	"github.com/holdfast-ha/holdfast/agents/internal/outcome"
+	"github.com/holdfast-ha/holdfast/internal/sleep"
 )
 
 // spot is where the address belongs, or is already, as the table has it now.
@@ -90,10 +91,8 @@ func (c *claim) awaitSpot(ctx context.Context, cfg config) (spot, agents.Result)
 		if r.Lacks = s.passing; !s.passing || !time.Now().Before(until) {
 			return s, r
 		}
-		select {
-		case <-ctx.Done():
+		if sleep.For(ctx, min(pause, time.Until(until))) != nil {
 			return s, r
-		case <-time.After(min(pause, time.Until(until))):
 		}
 		pause = min(2*pause, 250*time.Millisecond)
 	}

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/agents"
+	"github.com/holdfast-ha/holdfast/internal/sleep"
 )
 
 // watch is one Watch in progress.
@@ -65,10 +66,8 @@ func (a *Agent) Watch(ctx context.Context, req agents.Request, emit func(agents.
 				return err
 			}
 		}
-		select {
-		case <-ctx.Done():
+		if sleep.For(ctx, unseen) != nil {
 			return nil
-		case <-time.After(unseen):
 		}
 	}
 }

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/crm/hosts"
+	"github.com/holdfast-ha/holdfast/internal/sleep"
 )
 
 //go:embed cib.xml
@@ -94,9 +95,7 @@ func (b *bed) await(ctx context.Context, host, script string) error {
 		if err == nil {
 			return nil
 		}
-		select {
-		case <-time.After(time.Second):
-		case <-ctx.Done():
+		if sleep.For(ctx, time.Second) != nil {
 			return err
 		}
 	}

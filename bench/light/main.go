@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/bench/internal/loopback"
+	"github.com/holdfast-ha/holdfast/internal/sleep"
 )
 
 const nodes = 3
@@ -62,7 +63,7 @@ func run(ctx context.Context, o options) error {
 			return err
 		}
 	}
-	if err := loopback.Pause(ctx, o.settle); err != nil {
+	if err := sleep.For(ctx, o.settle); err != nil {
 		return err
 	}
 	all := make([]figures, len(clusters))
@@ -93,7 +94,7 @@ func measureIdle(ctx context.Context, clusters []*loopback.Cluster, seconds int,
 			into[i].wakeUps = (float64(u.wakeUps) - float64(first[i].wakeUps)) / daemonSeconds
 			into[i].ownMiB += float64(u.own) / (1 << 20) / float64(nodes*seconds)
 		}
-		if err := loopback.Pause(ctx, time.Second); err != nil {
+		if err := sleep.For(ctx, time.Second); err != nil {
 			return err
 		}
 	}

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/bench/internal/loopback"
+	"github.com/holdfast-ha/holdfast/internal/sleep"
 )
 
 const (
@@ -33,7 +34,7 @@ func (b *bench) measure(ctx context.Context) error {
 	}
 	b.print("forming", formed.total, took, "")
 
-	idle, _, err := b.observe(ctx, func(ctx context.Context) error { return loopback.Pause(ctx, idleTime) })
+	idle, _, err := b.observe(ctx, func(ctx context.Context) error { return sleep.For(ctx, idleTime) })
 	if err != nil {
 		return err
 	}
@@ -70,7 +71,7 @@ func (b *bench) observe(ctx context.Context, step func(context.Context) error) (
 		return v, 0, err
 	}
 	took = time.Since(began)
-	if err := loopback.Pause(ctx, settleTime); err != nil {
+	if err := sleep.For(ctx, settleTime); err != nil {
 		return v, 0, err
 	}
 	before := b.last

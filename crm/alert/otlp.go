@@ -13,6 +13,8 @@ import (
 	"slices"
 	"strconv"
 	"time"
+
+	"github.com/holdfast-ha/holdfast/internal/sleep"
 )
 
 // Signal is a kind of OpenTelemetry's data. It is the last part of the path that takes it.
@@ -46,10 +48,8 @@ func (s Sender) Export(ctx context.Context, c Call, signal Signal, body []byte) 
 		if err == nil || answer.final || pause > 25*time.Second {
 			return err
 		}
-		select {
-		case <-ctx.Done():
+		if sleep.For(ctx, max(answer.wait, pause-rand.N(pause/4))) != nil {
 			return err
-		case <-time.After(max(answer.wait, pause-rand.N(pause/4))):
 		}
 	}
 }

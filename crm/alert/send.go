@@ -12,6 +12,7 @@ import (
 	"github.com/holdfast-ha/holdfast/internal/plain"
 	"github.com/holdfast-ha/holdfast/internal/program"
 	"github.com/holdfast-ha/holdfast/internal/secretive"
+	"github.com/holdfast-ha/holdfast/internal/sleep"
 )
 
 // Sender sends events from one node.
@@ -34,12 +35,10 @@ type Sender struct {
 func (s Sender) Send(ctx context.Context, c Call, e Event) error {
 	err := s.Try(ctx, c, e)
 	for pause := time.Second; err != nil && c.Alert.Kind != "script" && pause <= 25*time.Second; pause *= 5 {
-		select {
-		case <-ctx.Done():
+		if sleep.For(ctx, pause) != nil {
 			return err
-		case <-time.After(pause):
-			err = s.Try(ctx, c, e)
 		}
+		err = s.Try(ctx, c, e)
 	}
 	return err
 }

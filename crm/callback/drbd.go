@@ -13,6 +13,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/migrate/importer/model"
 	"github.com/holdfast-ha/holdfast/crm/internal/service/drbd"
 	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/internal/sleep"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -30,10 +31,8 @@ func untilAnswered(ctx context.Context, request func() error) error {
 		if e, ok := errors.AsType[*api.Error](err); !ok || !slices.Contains([]api.Kind{api.NotConnected, api.NoQuorum, api.Unavailable, api.Timeout, api.Unknown, api.Stale}, e.Kind) {
 			return err
 		}
-		select {
-		case <-ctx.Done():
+		if sleep.For(ctx, 500*time.Millisecond) != nil {
 			return err
-		case <-time.After(500 * time.Millisecond):
 		}
 	}
 }

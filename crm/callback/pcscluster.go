@@ -15,6 +15,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/api"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/internal/lists"
+	"github.com/holdfast-ha/holdfast/internal/sleep"
 )
 
 // pcs starts and stops other nodes through pcsd. No node can start or stop the daemon of another
@@ -49,9 +50,7 @@ func (p *pcsCall) startCluster(ctx context.Context) error {
 		if !time.Now().Before(end) {
 			return usage(missing + " is not online, and cannot be started remotely: run 'systemctl start holdfast' on that node")
 		}
-		select {
-		case <-time.After(startPoll):
-		case <-ctx.Done():
+		if sleep.For(ctx, startPoll) != nil {
 			return ctx.Err()
 		}
 	}
@@ -164,9 +163,7 @@ func (p *pcsCall) awaitOthers(ctx context.Context, nodes []api.Node, self string
 		case !told && p.byPerson():
 			p.line("Waiting up to %v for the same command to be run on %s...", limit, names)
 		}
-		select {
-		case <-time.After(togetherPoll):
-		case <-ctx.Done():
+		if sleep.For(ctx, togetherPoll) != nil {
 			return ctx.Err()
 		}
 	}

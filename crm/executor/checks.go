@@ -6,6 +6,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/agents"
 	"github.com/holdfast-ha/holdfast/internal/check"
+	"github.com/holdfast-ha/holdfast/internal/sleep"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -32,10 +33,8 @@ func (e *Executor) repeatCheck(ctx context.Context, name string, r *Recurring) {
 		e.renewGrace(name, r, &s, a.OK, previous)
 		previous = asked
 		e.judgeCheck(ctx, name, r, &s, a)
-		select {
-		case <-ctx.Done():
+		if sleep.For(ctx, time.Until(asked.Add(s.pause(asked)))) != nil {
 			return
-		case <-time.After(time.Until(asked.Add(s.pause(asked)))):
 		}
 	}
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/node/nameserver"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/internal/check"
+	"github.com/holdfast-ha/holdfast/internal/sleep"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -258,12 +259,7 @@ func (e *Executor) awaitStartDelay(a *policy.Action) bool {
 	if a.StartDelayMS <= 0 {
 		return true
 	}
-	select {
-	case <-time.After(time.Duration(a.StartDelayMS) * time.Millisecond):
-		return true
-	case <-e.ctx.Done():
-		return false
-	}
+	return sleep.For(e.ctx, time.Duration(a.StartDelayMS)*time.Millisecond) == nil
 }
 
 // before stops the monitors that an operation would disturb, and returns the operation as
@@ -400,10 +396,7 @@ func (e *Executor) send(name string, r state.Result, heard func(index uint64)) {
 				return
 			}
 			e.cfg.Logger.Debug("an operation result is not yet recorded in the cluster log", "resource", name, "error", err)
-			select {
-			case <-time.After(pause):
-			case <-e.ctx.Done():
-			}
+			_ = sleep.For(e.ctx, pause)
 		}
 	})
 }

@@ -21,6 +21,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/internal/lists"
 	"github.com/holdfast-ha/holdfast/internal/mapkeys"
+	"github.com/holdfast-ha/holdfast/internal/sleep"
 	"github.com/holdfast-ha/holdfast/internal/testenv"
 )
 
@@ -153,7 +154,7 @@ func (a *administrator) keepWriting(ctx context.Context) {
 				conn = nil
 			}
 		})
-		<-time.After(50 * time.Millisecond)
+		_ = sleep.For(ctx, 50*time.Millisecond) // the rate of the workload
 	}
 }
 

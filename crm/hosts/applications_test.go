@@ -18,6 +18,7 @@ import (
 	"google.golang.org/grpc/status"
 
 	"github.com/holdfast-ha/holdfast/crm/hosts"
+	"github.com/holdfast-ha/holdfast/internal/sleep"
 )
 
 // The load on the store. Writers run at full speed, and should reach at least storeWrites.
@@ -128,7 +129,7 @@ func (a *applications) repeat(ctx context.Context, do func(context.Context) erro
 			once, cancel := context.WithCancel(ctx)
 			err := do(once)
 			if cancel(); err != nil {
-				<-time.After(100 * time.Millisecond)
+				_ = sleep.For(ctx, 100*time.Millisecond)
 			}
 		}
 	})
@@ -145,7 +146,9 @@ func (a *applications) write(ctx context.Context, keys pb.KVClient) error {
 // readMuch is serializable, so that it goes on while no node leads. Reads have no limit: without the
 // pause they would take the processors that the writers need to reach theirs.
 func (a *applications) readMuch(ctx context.Context, keys pb.KVClient) error {
-	<-time.After(200 * time.Millisecond)
+	if err := sleep.For(ctx, 200*time.Millisecond); err != nil {
+		return err
+	}
 	first := rand.N(a.keys - largeRead)
 	answer, err := keys.Range(ctx, &pb.RangeRequest{Key: storeKey(first), RangeEnd: storeKey(first + largeRead), Serializable: true})
 	a.read.Add(int64(len(answer.GetKvs()) * storeValue))

@@ -16,6 +16,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/node/readdress"
 	"github.com/holdfast-ha/holdfast/crm/internal/store/replica"
 	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/internal/sleep"
 	"github.com/holdfast-ha/holdfast/membership"
 	"github.com/holdfast-ha/holdfast/membership/core"
 	"github.com/holdfast-ha/holdfast/membership/identity"
@@ -54,9 +55,7 @@ func (s *clusterMember) run(ctx context.Context) error {
 		}
 		s.set(nil, err)
 		s.log.Error("this witness does not vote", "error", err)
-		select {
-		case <-time.After(retry):
-		case <-ctx.Done():
+		if sleep.For(ctx, retry) != nil {
 			return nil
 		}
 	}

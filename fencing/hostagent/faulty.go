@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"sync"
 	"time"
+
+	"github.com/holdfast-ha/holdfast/internal/sleep"
 )
 
 // Fault is how a device misbehaves towards one host. The zero value is good
@@ -135,14 +137,7 @@ func pause(ctx context.Context, d Span) error {
 	if d <= 0 {
 		return nil
 	}
-	timer := time.NewTimer(time.Duration(d))
-	defer timer.Stop()
-	select {
-	case <-timer.C:
-		return nil
-	case <-ctx.Done():
-		return ctx.Err()
-	}
+	return sleep.For(ctx, time.Duration(d))
 }
 
 // Off switches a host off, subject to its fault.

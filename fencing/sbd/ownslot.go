@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"strings"
 	"time"
+
+	"github.com/holdfast-ha/holdfast/internal/sleep"
 )
 
 // OwnSlot is a node's own slot on one disk, as the node itself uses it. The disk
@@ -143,9 +145,7 @@ func (s *OwnSlot) claim(ctx context.Context) error {
 	if err := s.disk.write(s.offset(), s.header.EncodeSlot(s.node)); err != nil {
 		return err
 	}
-	select {
-	case <-time.After(s.header.Allocate):
-	case <-ctx.Done():
+	if sleep.For(ctx, s.header.Allocate) != nil {
 		return ctx.Err()
 	}
 	_, slots, err := s.disk.Slots()

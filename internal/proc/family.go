@@ -11,6 +11,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/internal/plain"
 	"github.com/holdfast-ha/holdfast/internal/program"
+	"github.com/holdfast-ha/holdfast/internal/sleep"
 )
 
 // Family is the processes of one resource, or of one holder of a lock. All built-in agents find and end theirs through it.
@@ -108,10 +109,7 @@ func await(ctx context.Context, some []Stat) {
 		if some = living(some); len(some) == 0 {
 			return
 		}
-		select {
-		case <-ctx.Done():
-		case <-time.After(pause):
-		}
+		_ = sleep.For(ctx, pause)
 	}
 }
 

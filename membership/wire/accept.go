@@ -11,6 +11,7 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/holdfast-ha/holdfast/internal/sleep"
 	"github.com/holdfast-ha/holdfast/membership/identity"
 )
 
@@ -27,7 +28,7 @@ func (n *Net) acceptOn(socket *linkSocket, l net.Listener) {
 		link := n.sockets.Load().linkOf(socket, noLink)
 		if err != nil {
 			n.complaints.about(l.Addr().(*net.TCPAddr).AddrPort().Addr(), "accept", "cannot accept connections", "link", link, "why", err)
-			if !rest(n.ctx, 100*time.Millisecond) { // out of file descriptors, most likely
+			if sleep.For(n.ctx, 100*time.Millisecond) != nil { // out of file descriptors, most likely
 				return
 			}
 			continue

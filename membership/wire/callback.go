@@ -8,6 +8,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/holdfast-ha/holdfast/internal/sleep"
 	"github.com/holdfast-ha/holdfast/membership/core"
 )
 
@@ -153,7 +154,7 @@ func (n *Net) watchShut(ctx context.Context, id core.ID, link int, calls *callba
 		if ctx.Err() == nil && !calls.shut.Swap(true) {
 			n.log.Warn("a peer accepts no new connections; asking it to connect to this node instead", "peer", p.info.Name, "link", link, "why", err)
 		}
-		if !rest(ctx, n.timing.Return) {
+		if sleep.For(ctx, n.timing.Return) != nil {
 			return
 		}
 	}

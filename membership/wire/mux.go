@@ -13,6 +13,7 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
+	"github.com/holdfast-ha/holdfast/internal/sleep"
 	"github.com/holdfast-ha/holdfast/membership/identity"
 )
 
@@ -134,7 +135,7 @@ func (s *sharedSocket) readDatagrams() {
 			return
 		}
 		if err != nil {
-			rest(s.ctx, time.Millisecond) // an ICMP answer to something sent, or the kernel is out of memory
+			_ = sleep.For(s.ctx, time.Millisecond) // an ICMP answer to something sent, or the kernel is out of memory
 			continue
 		}
 		if size < headerSize {
@@ -156,7 +157,7 @@ func (x *Mux) accept(s *sharedSocket) {
 		}
 		if err != nil {
 			x.complaints.about(s.local.Addr(), "accept", "cannot accept connections", "address", s.local, "why", err)
-			rest(s.ctx, 100*time.Millisecond) // out of file descriptors, most likely
+			_ = sleep.For(s.ctx, 100*time.Millisecond) // out of file descriptors, most likely
 			continue
 		}
 		source := sourceOf(conn)

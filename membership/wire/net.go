@@ -224,18 +224,6 @@ func (n *Net) spawn(f func(context.Context)) bool {
 	return !n.closed
 }
 
-// rest waits. It reports false when ctx ended first.
-func rest(ctx context.Context, d time.Duration) bool {
-	timer := time.NewTimer(d)
-	defer timer.Stop()
-	select {
-	case <-ctx.Done():
-		return false
-	case <-timer.C:
-		return true
-	}
-}
-
 // trackedConn is an open TCP connection, known to the Net so that it can be cut.
 type trackedConn struct {
 	net.Conn

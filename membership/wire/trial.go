@@ -10,6 +10,7 @@ import (
 	"net/netip"
 	"time"
 
+	"github.com/holdfast-ha/holdfast/internal/sleep"
 	"github.com/holdfast-ha/holdfast/membership/core"
 )
 
@@ -94,14 +95,14 @@ func (n *Net) tryRoute(ctx context.Context, p *peer, link int, protocol string, 
 			conn.NetConn().Close()
 			break
 		}
-		if !rest(ctx, trialPause) {
+		if sleep.For(ctx, trialPause) != nil {
 			n.log.Warn("a new address does not work", "peer", p.info.Name, "why", errors.Unwrap(err))
 			return failed("TCP")
 		}
 	}
 	for number := rand.Uint64() | 1; p.pair.trials[link].Load() != number; {
 		n.sendTrial(p, link, trialRequest, number)
-		if !rest(ctx, trialPause) {
+		if sleep.For(ctx, trialPause) != nil {
 			return failed("UDP")
 		}
 	}

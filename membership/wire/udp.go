@@ -8,6 +8,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/holdfast-ha/holdfast/internal/sleep"
 	"github.com/holdfast-ha/holdfast/membership/core"
 )
 
@@ -73,7 +74,7 @@ func (n *Net) readDatagrams(l *linkSocket, sock *net.UDPConn) {
 		}
 		if err != nil {
 			// An ICMP answer to something sent, or the kernel is out of memory.
-			if !rest(n.ctx, time.Millisecond) {
+			if sleep.For(n.ctx, time.Millisecond) != nil {
 				return
 			}
 			continue

@@ -15,6 +15,7 @@ import (
 	"github.com/holdfast-ha/holdfast/agents/internal/replicated"
 	"github.com/holdfast-ha/holdfast/agents/internal/replicated/engine"
 	"github.com/holdfast-ha/holdfast/internal/proc"
+	"github.com/holdfast-ha/holdfast/internal/sleep"
 )
 
 // Copy clones another server into a new database. The old data stays in a hidden directory until that has succeeded.
@@ -88,7 +89,7 @@ func (c *conn) clone(ctx context.Context, address string) (err error) {
 	}
 	statement := fmt.Sprintf("CLONE INSTANCE FROM %s@%s:%s IDENTIFIED BY '%s'", remoteUser, mysqlconn.Literal(address), port, accountPassword(c.s.Password))
 	err = c.exec(ctx, "SET GLOBAL super_read_only=OFF", "SET GLOBAL clone_valid_donor_list="+mysqlconn.Literal(address+":"+port), statement)
-	for n := 0; n < 30 && code(err) == errDonor && replicated.Pause(ctx, time.Second) == nil; n++ { // a donor serves one clone at a time
+	for n := 0; n < 30 && code(err) == errDonor && sleep.For(ctx, time.Second) == nil; n++ { // a donor serves one clone at a time
 		err = c.exec(ctx, statement)
 	}
 	if code(err) == errNoSupervisor { // the clone is complete, and the server cannot restart itself

@@ -13,6 +13,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/internal/datagate"
 	"github.com/holdfast-ha/holdfast/internal/durable"
+	"github.com/holdfast-ha/holdfast/internal/sleep"
 )
 
 // 'crm db promote' and 'crm db restore' store a [datagate.Choice], and restart all instances.
@@ -56,7 +57,7 @@ func (i Instance) ObeyChoice(ctx context.Context, j *Job, user string, links ...
 				return err
 			}
 		}
-		if err := Pause(ctx, 50*time.Millisecond); err != nil {
+		if err := sleep.For(ctx, 50*time.Millisecond); err != nil {
 			return err
 		}
 	}

@@ -15,6 +15,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/internal/datagate"
 	"github.com/holdfast-ha/holdfast/internal/durable"
+	"github.com/holdfast-ha/holdfast/internal/sleep"
 )
 
 // rebuildWithin is how long a rebuild waits for a primary. After that the request lapses, because this node's data may
@@ -38,7 +39,7 @@ func (i Instance) RebuildIfAsked(ctx context.Context, j *Job, answers func() boo
 			break
 		}
 		j.Now(true, "the rebuild is waiting for a primary")
-		if err := Pause(ctx, 100*time.Millisecond); err != nil {
+		if err := sleep.For(ctx, 100*time.Millisecond); err != nil {
 			return err
 		}
 	}

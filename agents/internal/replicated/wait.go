@@ -6,23 +6,15 @@ import (
 	"time"
 
 	"golang.org/x/sys/unix"
-)
 
-// Pause waits, or ends with ctx.
-func Pause(ctx context.Context, d time.Duration) error {
-	select {
-	case <-time.After(d):
-		return nil
-	case <-ctx.Done():
-		return ctx.Err()
-	}
-}
+	"github.com/holdfast-ha/holdfast/internal/sleep"
+)
 
 // AwaitEnd waits until a process ends, or for the given time.
 func AwaitEnd(ctx context.Context, pid int, d time.Duration) {
 	fd, err := unix.PidfdOpen(pid, 0)
 	if err != nil {
-		_ = Pause(ctx, d/10)
+		_ = sleep.For(ctx, d/10)
 		return
 	}
 	defer unix.Close(fd)

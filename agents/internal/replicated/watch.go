@@ -9,6 +9,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"github.com/holdfast-ha/holdfast/agents"
+	"github.com/holdfast-ha/holdfast/internal/sleep"
 )
 
 // Server is this node's server of a resource, for a [Watch].
@@ -87,7 +88,7 @@ func (w *Watch) round(ctx context.Context) {
 		default:
 		}
 		w.closed(ctx, false)
-		_ = Pause(ctx, w.Every)
+		_ = sleep.For(ctx, w.Every)
 		return
 	}
 	pid, err := w.Server.Look()
@@ -99,7 +100,7 @@ func (w *Watch) round(ctx context.Context) {
 			w.tell("the server has exited: %s", w.Server.LastWords())
 		}
 		w.closed(ctx, true)
-		_ = Pause(ctx, w.Every)
+		_ = sleep.For(ctx, w.Every)
 		return
 	}
 	if pid != w.pid {

@@ -13,6 +13,7 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/holdfast-ha/holdfast/internal/sleep"
 	"github.com/holdfast-ha/holdfast/internal/testcluster"
 )
 
@@ -103,7 +104,7 @@ func (c *Cluster) Await(ctx context.Context, node int, text string) error {
 		if strings.Contains(out, text) {
 			return nil
 		}
-		if Pause(ctx, 200*time.Millisecond) != nil {
+		if sleep.For(ctx, 200*time.Millisecond) != nil {
 			return errors.Join(fmt.Errorf("n%d of %s does not report %q: %s", node+1, c.CRM, text, out), err)
 		}
 	}
@@ -129,13 +130,4 @@ func (c *Cluster) address(node int) (string, error) {
 		return "", err
 	}
 	return l.Addr().String(), l.Close()
-}
-
-// Pause waits for a duration, or until ctx ends.
-func Pause(ctx context.Context, d time.Duration) error {
-	select {
-	case <-time.After(d):
-	case <-ctx.Done():
-	}
-	return ctx.Err()
 }

@@ -8,6 +8,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/fencing"
 	"github.com/holdfast-ha/holdfast/fencing/agent"
+	"github.com/holdfast-ha/holdfast/internal/sleep"
 )
 
 // Switch is the power of one machine.
@@ -103,7 +104,7 @@ func Result(err error) agent.Result {
 }
 
 func (p pace) off(ctx context.Context, s Switch) error {
-	if err := sleep(ctx, p.delay); err != nil {
+	if err := sleep.For(ctx, p.delay); err != nil {
 		return err
 	}
 	return p.turn(ctx, s, false)
@@ -117,7 +118,7 @@ func (p pace) turn(ctx context.Context, s Switch, on bool) error {
 		return err
 	}
 	refused := s.Set(ctx, on)
-	if err := sleep(ctx, p.wait); err != nil {
+	if err := sleep.For(ctx, p.wait); err != nil {
 		return errors.Join(refused, err)
 	}
 	var last error
@@ -139,7 +140,7 @@ func (p pace) turn(ctx context.Context, s Switch, on bool) error {
 		if time.Now().Add(pause).After(until) {
 			return fmt.Errorf("%w %v after the command to power %s", last, p.wait+p.limit, word(on))
 		}
-		if sleep(ctx, pause) != nil {
+		if sleep.For(ctx, pause) != nil {
 			return last
 		}
 	}
@@ -150,19 +151,4 @@ func word(on bool) string {
 		return "on"
 	}
 	return "off"
-}
-
-// sleep returns an error if ctx ends first.
-func sleep(ctx context.Context, d time.Duration) error {
-	if d <= 0 {
-		return ctx.Err()
-	}
-	t := time.NewTimer(d)
-	defer t.Stop()
-	select {
-	case <-t.C:
-		return nil
-	case <-ctx.Done():
-		return ctx.Err()
-	}
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/holdfast-ha/holdfast/fencing/agent"
 	"github.com/holdfast-ha/holdfast/fencing/sbd"
 	"github.com/holdfast-ha/holdfast/internal/sbdmessage"
+	"github.com/holdfast-ha/holdfast/internal/sleep"
 )
 
 // Name is how a configuration names this agent.
@@ -182,9 +183,7 @@ func status(ctx context.Context, set sbd.Set, node string, req agent.Request) ag
 	if err := check(first); err != nil {
 		return failure(err)
 	}
-	select {
-	case <-time.After(sbdmessage.QuietTime):
-	case <-ctx.Done():
+	if sleep.For(ctx, sbdmessage.QuietTime) != nil {
 		return failure(ctx.Err())
 	}
 	result := agent.Result{Outcome: fencing.IsOff}

@@ -18,6 +18,7 @@ import (
 	"github.com/holdfast-ha/holdfast/fencing"
 	"github.com/holdfast-ha/holdfast/fencing/agent"
 	"github.com/holdfast-ha/holdfast/fencing/sbd"
+	"github.com/holdfast-ha/holdfast/internal/sleep"
 	"github.com/holdfast-ha/holdfast/internal/softdog"
 )
 
@@ -80,14 +81,10 @@ func (d Device) Run(ctx context.Context, req agent.Request) agent.Result {
 	case req.Action == fencing.Status:
 		return agent.Result{Outcome: fencing.IsOn}
 	}
-	timer := time.NewTimer(wait)
-	defer timer.Stop()
-	select {
-	case <-timer.C:
-		return agent.Result{Outcome: fencing.Succeeded, Reason: fmt.Sprintf("the node had no quorum for %v, so it has stopped its resources or its watchdog has reset it", wait)}
-	case <-ctx.Done():
-		return agent.Result{Outcome: fencing.Failure, Reason: ctx.Err().Error()}
+	if err := sleep.For(ctx, wait); err != nil {
+		return agent.Result{Outcome: fencing.Failure, Reason: err.Error()}
 	}
+	return agent.Result{Outcome: fencing.Succeeded, Reason: fmt.Sprintf("the node had no quorum for %v, so it has stopped its resources or its watchdog has reset it", wait)}
 }
 
 // wait returns the time until the target's watchdog has certainly reset it, or an error if

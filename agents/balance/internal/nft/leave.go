@@ -13,6 +13,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/holdfast-ha/holdfast/agents/balance/internal/table"
+	"github.com/holdfast-ha/holdfast/internal/sleep"
 )
 
 const (
@@ -50,10 +51,7 @@ func (k *Kernel) Leave(name string, last table.Table) (follow func(ctx context.C
 			return
 		}
 		for i := 0; i < len(handOver) && (i == 0 || ctx.Err() == nil); i++ {
-			select {
-			case <-ctx.Done():
-			case <-time.After(handOver[i]):
-			}
+			_ = sleep.For(ctx, handOver[i])
 			if len(lost) > 0 {
 				_ = k.provokeResets(last.Address, lost) // otherwise they notice when they send again
 			}

@@ -10,7 +10,7 @@ import (
 
 	"golang.org/x/net/netutil"
 
-	"github.com/holdfast-ha/holdfast/agents/internal/replicated"
+	"github.com/holdfast-ha/holdfast/internal/sleep"
 )
 
 const (
@@ -46,7 +46,7 @@ func Serve(ctx context.Context, listener net.Listener, view func() View) {
 	context.AfterFunc(ctx, func() { listener.Close() })
 	last := view().Primary.Address
 	running.Go(func() {
-		for replicated.Pause(ctx, lookEvery) == nil {
+		for sleep.For(ctx, lookEvery) == nil {
 			v := view()
 			if !v.Primary.Up || v.Primary.Address == last {
 				continue
@@ -62,7 +62,7 @@ func Serve(ctx context.Context, listener net.Listener, view func() View) {
 	for ctx.Err() == nil {
 		c, err := listener.Accept()
 		if err != nil {
-			_ = replicated.Pause(ctx, lookEvery) // file descriptors may become available again
+			_ = sleep.For(ctx, lookEvery) // file descriptors may become available again
 			continue
 		}
 		s := &session{Conn: c, view: view, version: 2}

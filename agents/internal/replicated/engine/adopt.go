@@ -12,6 +12,7 @@ import (
 	"github.com/holdfast-ha/holdfast/agents/internal/replicated"
 	"github.com/holdfast-ha/holdfast/internal/lists"
 	"github.com/holdfast-ha/holdfast/internal/proc"
+	"github.com/holdfast-ha/holdfast/internal/sleep"
 )
 
 // Adopter is a [Dialect] that can take over running servers. Its connections implement [Adoptee].
@@ -108,7 +109,7 @@ func (i *instance) adopt(ctx context.Context) error {
 		if f.Writable && (len(i.Runs()) >= f.Replicas || time.Since(began) > replicaWait) || i.Promoted(rec.Primary) {
 			break
 		}
-		if err := replicated.Pause(ctx, 20*time.Millisecond); err != nil {
+		if err := sleep.For(ctx, 20*time.Millisecond); err != nil {
 			return err
 		}
 	}

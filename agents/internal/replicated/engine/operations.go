@@ -12,6 +12,7 @@ import (
 	"github.com/holdfast-ha/holdfast/agents"
 	"github.com/holdfast-ha/holdfast/agents/internal/replicated"
 	"github.com/holdfast-ha/holdfast/internal/lists"
+	"github.com/holdfast-ha/holdfast/internal/sleep"
 )
 
 // takeoverTime is how long a crashed primary leaves the promotion to its replicas. They may all be banned.
@@ -145,7 +146,7 @@ func (i *instance) awaitTakeover(ctx context.Context, j *replicated.Job) error {
 		default:
 			return nil
 		}
-		if err := replicated.Pause(ctx, 100*time.Millisecond); err != nil {
+		if err := sleep.For(ctx, 100*time.Millisecond); err != nil {
 			return err
 		}
 	}
@@ -224,7 +225,7 @@ func (i *instance) outlastScript(ctx, limited context.Context) (Conn, State, err
 	if !errors.Is(err, ErrScript) {
 		return c, own, err
 	}
-	for errors.Is(err, ErrScript) && replicated.Pause(limited, 100*time.Millisecond) == nil {
+	for errors.Is(err, ErrScript) && sleep.For(limited, 100*time.Millisecond) == nil {
 		c, own, err = i.local(limited)
 	}
 	if err == nil || limited.Err() == nil {

@@ -13,6 +13,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/agents/internal/replicated"
 	"github.com/holdfast-ha/holdfast/internal/lists"
+	"github.com/holdfast-ha/holdfast/internal/sleep"
 )
 
 // peer is the answer of another node's server.
@@ -89,7 +90,7 @@ func Await(ctx context.Context, c Conn, holds func(State) bool) error {
 		if state.Fault != "" {
 			return errors.New(state.Fault)
 		}
-		if err := replicated.Pause(ctx, pause); err != nil {
+		if err := sleep.For(ctx, pause); err != nil {
 			return err
 		}
 	}

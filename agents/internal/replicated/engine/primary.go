@@ -9,6 +9,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/agents/internal/replicated"
 	"github.com/holdfast-ha/holdfast/internal/lists"
+	"github.com/holdfast-ha/holdfast/internal/sleep"
 )
 
 // lead keeps the record and the primary's waiting for replicas consistent. remote limits queries to other nodes.
@@ -94,7 +95,7 @@ func (i *instance) drain(ctx context.Context, c Conn) (remark string) {
 			rec.With = lists.Filter(i.Runs(), func(run string) bool { return slices.Contains(rec.With, run) })
 			break
 		}
-		err = replicated.Pause(limited, 20*time.Millisecond)
+		err = sleep.For(limited, 20*time.Millisecond)
 	}
 	ctx, cancel = context.WithTimeout(ctx, 2*time.Second)
 	defer cancel()

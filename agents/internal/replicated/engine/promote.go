@@ -12,6 +12,7 @@ import (
 	"github.com/holdfast-ha/holdfast/agents"
 	"github.com/holdfast-ha/holdfast/agents/internal/replicated"
 	"github.com/holdfast-ha/holdfast/internal/lists"
+	"github.com/holdfast-ha/holdfast/internal/sleep"
 )
 
 // promote makes the server writable, after the record names it as the primary.
@@ -157,7 +158,7 @@ func (i *instance) mostAdvanced(ctx context.Context, rec record, own peer) (peer
 	}
 	nodes := i.others(lists.Map(rec.With, replicated.NodeOf))
 	all, err := i.askAll(ctx, nodes, Conn.Detach)
-	for err != nil && i.Replaceable(rec) && replicated.Pause(ctx, 50*time.Millisecond) == nil {
+	for err != nil && i.Replaceable(rec) && sleep.For(ctx, 50*time.Millisecond) == nil {
 		all, err = i.askAll(ctx, nodes, Conn.Detach)
 	}
 	if !i.Replaceable(rec) {

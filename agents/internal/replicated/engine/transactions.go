@@ -9,6 +9,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/agents/internal/mysqlconn"
 	"github.com/holdfast-ha/holdfast/agents/internal/replicated"
+	"github.com/holdfast-ha/holdfast/internal/sleep"
 )
 
 // compareTransactions compares the data of a [Transactional] dialect.
@@ -95,7 +96,7 @@ func failedOver(l lineage, h history) bool {
 func (w *watch) canReceive(ctx context.Context, own State, purged string) bool {
 	for began := time.Now(); !w.reached(own.Received, purged) && own.Linked && time.Since(began) < time.Second; {
 		later, err := w.conn.State(ctx)
-		if err != nil || replicated.Pause(ctx, 20*time.Millisecond) != nil {
+		if err != nil || sleep.For(ctx, 20*time.Millisecond) != nil {
 			return true // the next survey decides
 		}
 		own = later

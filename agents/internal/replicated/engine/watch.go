@@ -14,6 +14,7 @@ import (
 	"github.com/holdfast-ha/holdfast/agents/internal/replicated"
 	"github.com/holdfast-ha/holdfast/internal/datagate"
 	"github.com/holdfast-ha/holdfast/internal/lists"
+	"github.com/holdfast-ha/holdfast/internal/sleep"
 )
 
 const (
@@ -73,7 +74,7 @@ func (a *Agent) Watch(ctx context.Context, req agents.Request, emit func(agents.
 				i.seal()
 			}
 		default:
-			_ = replicated.Pause(ctx, 50*time.Millisecond)
+			_ = sleep.For(ctx, 50*time.Millisecond)
 		}
 	}
 	return nil

@@ -16,6 +16,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/render"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/internal/mapkeys"
+	"github.com/holdfast-ha/holdfast/internal/sleep"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -50,10 +51,7 @@ func (f *Follower) Run(ctx context.Context, b backend.Backend, ended <-chan stru
 				return
 			}
 		}
-		select { // with thousands of resources, nobody needs to know each change at once
-		case <-time.After(min(10*took, time.Second)):
-		case <-ctx.Done():
-		}
+		_ = sleep.For(ctx, min(10*took, time.Second)) // with thousands of resources, nobody needs to know each change at once
 		select {
 		case <-changed:
 		case <-settle.C:

@@ -12,6 +12,8 @@ import (
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/holdfast-ha/holdfast/internal/sleep"
 )
 
 // recipeVersion is part of the cache key. Increase it whenever a change to this package changes the image.
@@ -115,10 +117,8 @@ func lockCache(ctx context.Context, dir string, progress func(string)) (*os.File
 		case first:
 			progress("waiting for another process that is building an image")
 		}
-		select {
-		case <-ctx.Done():
+		if sleep.For(ctx, 200*time.Millisecond) != nil {
 			return nil, errors.Join(ctx.Err(), f.Close())
-		case <-time.After(200 * time.Millisecond):
 		}
 	}
 }

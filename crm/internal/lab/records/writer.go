@@ -11,6 +11,8 @@ import (
 	"path/filepath"
 	"strings"
 	"time"
+
+	"github.com/holdfast-ha/holdfast/internal/sleep"
 )
 
 // Socket is where the observer listens in every host.
@@ -50,10 +52,8 @@ func Write(ctx context.Context, observer io.ReadWriter, path string, interval ti
 		if err := errors.Join(out.Encode(message), in.Decode(&writer)); err != nil {
 			return fmt.Errorf("cannot report to the lab's observer: %w", err)
 		}
-		select {
-		case <-ctx.Done():
+		if sleep.For(ctx, interval) != nil {
 			return nil
-		case <-time.After(interval):
 		}
 		_, err := f.WriteAt(fmt.Appendf(nil, recordFormat, next, writer), int64(next)*recordSize)
 		synced := err == nil && f.Sync() == nil

@@ -11,6 +11,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/crm/internal/lab/guest"
 	"github.com/holdfast-ha/holdfast/crm/internal/lab/netdev"
+	"github.com/holdfast-ha/holdfast/internal/sleep"
 )
 
 // Agent returns a client for the machine's agent. While the machine boots, requests wait for the agent.
@@ -105,9 +106,7 @@ func (m *Machine) awaitAgent(ctx context.Context) (net.Conn, error) {
 		if err == nil {
 			return conn, nil
 		}
-		select {
-		case <-time.After(100 * time.Millisecond):
-		case <-ctx.Done():
+		if sleep.For(ctx, 100*time.Millisecond) != nil {
 			return nil, errors.Join(ctx.Err(), err)
 		}
 	}

@@ -13,6 +13,8 @@ import (
 	"sync"
 	"syscall"
 	"time"
+
+	"github.com/holdfast-ha/holdfast/internal/sleep"
 )
 
 const (
@@ -61,9 +63,7 @@ func (l Limiter) DialRetrying(ctx context.Context, open DialFunc) (net.Conn, err
 		if attempt == attempts || !transient(err) {
 			return conn, err
 		}
-		select {
-		case <-time.After(retryPause):
-		case <-ctx.Done():
+		if sleep.For(ctx, retryPause) != nil {
 			return nil, ctx.Err()
 		}
 	}

@@ -13,6 +13,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/crm/internal/node/ownaddress"
 	"github.com/holdfast-ha/holdfast/internal/secondaries"
+	"github.com/holdfast-ha/holdfast/internal/sleep"
 	"github.com/holdfast-ha/holdfast/membership"
 	"github.com/holdfast-ha/holdfast/membership/core"
 	"github.com/holdfast-ha/holdfast/membership/wire"
@@ -113,9 +114,7 @@ func (s Service) catchUp(ctx context.Context, q question) error {
 		if done, err := s.Net.Uses(q.Revision, q.Changed); done || err != nil {
 			return err
 		}
-		select {
-		case <-time.After(pollInterval):
-		case <-ctx.Done():
+		if sleep.For(ctx, pollInterval) != nil {
 			return fmt.Errorf("the change has not taken effect: %w", ctx.Err())
 		}
 	}

@@ -13,6 +13,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/observe/history"
 	"github.com/holdfast-ha/holdfast/crm/internal/observe/trace"
 	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/internal/sleep"
 )
 
 const (
@@ -52,10 +53,7 @@ func (w *worker) work(ctx context.Context) {
 				again = time.After(exportPause)
 			}
 			if to.call.Alert.Kind == "otlp" {
-				select {
-				case <-time.After(exportPause):
-				case <-ctx.Done():
-				}
+				_ = sleep.For(ctx, exportPause)
 			}
 		}
 		select {

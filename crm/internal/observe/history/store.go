@@ -9,6 +9,8 @@ import (
 	"time"
 
 	"github.com/hashicorp/go-hclog"
+
+	"github.com/holdfast-ha/holdfast/internal/sleep"
 )
 
 // What a node keeps of the past: a month, and never more than this on its disk. Where
@@ -123,10 +125,7 @@ func (s *Store) Run(ctx context.Context) {
 			s.tell(s.write(true))
 			return
 		}
-		select { // what follows at once is written with it
-		case <-time.After(200 * time.Millisecond):
-		case <-ctx.Done():
-		}
+		_ = sleep.For(ctx, 200*time.Millisecond) // what follows at once is written with it
 		s.tell(s.write(false))
 	}
 }

@@ -18,6 +18,8 @@ import (
 	"golang.org/x/net/ipv6"
 	"golang.org/x/net/netutil"
 	"golang.org/x/sys/unix"
+
+	"github.com/holdfast-ha/holdfast/internal/sleep"
 )
 
 const (
@@ -146,8 +148,5 @@ func (s *Server) exchange(conn net.Conn) bool {
 
 // pause follows an error of a socket: it is closed, or the process is out of descriptors or memory.
 func pause(ctx context.Context) {
-	select {
-	case <-ctx.Done():
-	case <-time.After(100 * time.Millisecond):
-	}
+	_ = sleep.For(ctx, 100*time.Millisecond)
 }

@@ -20,6 +20,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/crm/internal/store/settings"
 	"github.com/holdfast-ha/holdfast/internal/handover"
+	"github.com/holdfast-ha/holdfast/internal/sleep"
 	"github.com/holdfast-ha/holdfast/internal/sockets"
 )
 
@@ -56,10 +57,7 @@ func (s *Server) ServePort(ctx context.Context, l net.Listener, port settings.Se
 	for ctx.Err() == nil {
 		conn, err := l.Accept()
 		if err != nil { // closed, or out of descriptors
-			select {
-			case <-ctx.Done():
-			case <-time.After(100 * time.Millisecond):
-			}
+			_ = sleep.For(ctx, 100*time.Millisecond)
 			continue
 		}
 		work.Go(func() {

@@ -16,6 +16,8 @@ import (
 	"golang.org/x/crypto/bcrypt"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
+
+	"github.com/holdfast-ha/holdfast/internal/sleep"
 )
 
 const (
@@ -97,9 +99,7 @@ func (l *logins) verify(ctx context.Context, source loginSource, hash []byte, pa
 		return rpctypes.ErrGRPCRequestTooManyRequests
 	}
 	defer t.turn.release()
-	select {
-	case <-time.After(time.Until(t.notBefore)):
-	case <-ctx.Done():
+	if sleep.For(ctx, time.Until(t.notBefore)) != nil {
 		return rpctypes.ErrGRPCRequestTooManyRequests
 	}
 	if time.Since(t.notBefore) < loginMemory {

@@ -8,6 +8,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/crm/internal/store/kv"
 	"github.com/holdfast-ha/holdfast/internal/proc"
+	"github.com/holdfast-ha/holdfast/internal/sleep"
 )
 
 // Why a session ends.
@@ -98,7 +99,7 @@ func (g *guard) free() {
 		client, grace = kv.Client{PID: -1, User: client.User}, 0
 	}
 	emptied := sync.OnceFunc(func() { close(g.empty) })
-	for searched, final := false, false; g.k.life.Err() == nil; pause(g.k.life, lookEvery) {
+	for searched, final := false, false; g.k.life.Err() == nil; _ = sleep.For(g.k.life, lookEvery) {
 		s := g.current()
 		if s != nil && !s.Ending {
 			s = g.write(kv.Op{Revoke: g.ID})

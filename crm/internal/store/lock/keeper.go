@@ -13,6 +13,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/store/kv"
 	"github.com/holdfast-ha/holdfast/crm/internal/store/replica"
 	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/internal/sleep"
 )
 
 const (
@@ -58,7 +59,7 @@ func (k *Keeper) Run(ctx context.Context) {
 		k.guardAll()
 		select {
 		case <-changed:
-			pause(ctx, scanPause)
+			_ = sleep.For(ctx, scanPause)
 		case <-ctx.Done():
 		}
 	}
@@ -158,11 +159,4 @@ func (k *Keeper) EndEarlier(ctx context.Context) bool {
 		}
 	}
 	return true
-}
-
-func pause(ctx context.Context, d time.Duration) {
-	select {
-	case <-time.After(d):
-	case <-ctx.Done():
-	}
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/access/secretref"
 	"github.com/holdfast-ha/holdfast/crm/internal/store/zkserve"
 	"github.com/holdfast-ha/holdfast/crm/internal/store/zkwire"
+	"github.com/holdfast-ha/holdfast/internal/sleep"
 )
 
 // A SASL exchange reads a secret from disk and may be delayed, so it runs in the connection's reader, outside the core's lock.
@@ -83,9 +84,7 @@ func (c *conn) awaitLoginTurn(user string, failed bool) bool {
 		source.user = user
 	}
 	for !c.logins.admit(time.Now(), source, failed) {
-		select {
-		case <-time.After(loginInterval):
-		case <-c.life.Done():
+		if sleep.For(c.life, loginInterval) != nil {
 			return false
 		}
 	}

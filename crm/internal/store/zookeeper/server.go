@@ -18,6 +18,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/store/tlsfiles"
 	"github.com/holdfast-ha/holdfast/crm/internal/store/zkserve"
 	"github.com/holdfast-ha/holdfast/crm/internal/store/znode"
+	"github.com/holdfast-ha/holdfast/internal/sleep"
 	"github.com/holdfast-ha/holdfast/internal/sockets"
 )
 
@@ -154,10 +155,7 @@ func (s *Server) Serve(ctx context.Context, l net.Listener, port Port) {
 	for ctx.Err() == nil {
 		socket, err := l.Accept()
 		if err != nil { // closed, or out of descriptors
-			select {
-			case <-ctx.Done():
-			case <-time.After(acceptPause):
-			}
+			_ = sleep.For(ctx, acceptPause)
 		} else if c := s.accept(socket, port); c != nil {
 			work.Go(func() { c.run(ctx) })
 		}
