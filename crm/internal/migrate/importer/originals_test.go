@@ -16,7 +16,7 @@ import (
 )
 
 // These tests give generated texts with doubled and misplaced settings to the import and to the programs
-// that they were written for. The import must take the value that the program takes, or remark on the setting.
+// that they were written for. The import must take the value that the program takes, even if it warns about the setting.
 
 const generatedTexts = 20
 
@@ -75,7 +75,7 @@ func writeIn(t *testing.T, folder, name, text string) {
 }
 
 // tally counts the settings that were compared.
-type tally struct{ compared, agreed, remarked, differed, silent int }
+type tally struct{ compared, agreed, remarked int }
 
 // judge compares what the program and the import make of the setting in some lines.
 func (y *tally) judge(t *testing.T, g *generator, r *Result, lines []int, theirs, ours string) {
@@ -84,23 +84,18 @@ func (y *tally) judge(t *testing.T, g *generator, r *Result, lines []int, theirs
 	if y.compared++; remarked {
 		y.remarked++
 	}
+	if theirs == ours {
+		y.agreed++
+		return
+	}
 	var said []string
 	for _, n := range lines {
 		said = append(said, fmt.Sprint(n, ": ", g.lines[n-1]))
 	}
-	switch difference := fmt.Sprintf("the program takes %q, the import %q:\n%s", theirs, ours, strings.Join(said, "\n")); {
-	case theirs == ours:
-		y.agreed++
-	case remarked:
-		y.differed++
-		t.Log("with a remark, " + difference)
-	default:
-		y.silent++
-		t.Error("in silence, " + difference)
-	}
+	t.Errorf("the program takes %q, the import %q:\n%s", theirs, ours, strings.Join(said, "\n"))
 }
 
 func (y *tally) report(t *testing.T) {
-	t.Logf("%d texts, %d settings: %d agree, %d differ with a remark, %d differ in silence; %d have a remark",
-		generatedTexts, y.compared, y.agreed, y.differed, y.silent, y.remarked)
+	t.Logf("%d texts, %d settings: %d agree, %d differ; %d have a remark",
+		generatedTexts, y.compared, y.agreed, y.compared-y.agreed, y.remarked)
 }
