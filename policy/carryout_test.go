@@ -60,7 +60,7 @@ func carryOutOn(s *NodeState, a *Action, number, now int64) {
 	key := fmt.Sprintf("%s_%s_%d", a.HistoryID, a.Task, a.IntervalMS)
 	h.Ops = append(h.Ops, OpRecord{
 		ID: key, Key: key, Operation: a.Task, IntervalMS: a.IntervalMS, CallID: 1000 + number, RC: int64(a.ExpectedRC), ExpectedRC: int64(a.ExpectedRC),
-		OnNode: s.ID, MagicOK: true, Decider: "d", TransitionID: 1000, LastChange: now, Digest: a.Digest,
+		OnNode: s.ID, MagicOK: true, Decider: "d", TransitionID: 1000 + number, LastChange: now, Digest: a.Digest,
 		MigrateSource: a.MigrateSource, MigrateTarget: a.MigrateTarget,
 	})
 }
