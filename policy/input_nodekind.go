@@ -15,7 +15,13 @@ func (c *Config) IsRemoteNode(name string) bool {
 	return c != nil && slices.ContainsFunc(c.Nodes, func(n Node) bool { return n.IsRemote() && n.Name == name })
 }
 
-// excludes reports whether a resource can never run on a node of this kind.
+// isFullMember reports whether the node is neither a remote, guest or bundle node, nor a member of [KindRemote].
+func (n *node) isFullMember() bool {
+	return !n.remote && (n.cfg == nil || !n.cfg.IsRemote())
+}
+
+// excludes reports whether the node can never run the agent of a resource, not even for a probe. A resource that
+// starts a guest node also needs a full member, but a remote node is still probed for it; see launcherInternal.
 func (n *node) excludes(r *resource) bool {
-	return (r.fenceDevice || r.connection) && (n.remote || n.cfg != nil && n.cfg.IsRemote())
+	return (r.fenceDevice || r.connection) && !n.isFullMember()
 }

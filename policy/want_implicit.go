@@ -74,9 +74,10 @@ func (m *model) allowedNodes(r *resource) []*node {
 	return list
 }
 
+// banFromRemoteNodes restricts a resource to full members. The caller decides which resources need this.
 func (m *model) banFromRemoteNodes(r *resource) {
 	for i := range r.allowed {
-		if r.allowed[i].in && m.byIndex[i].excludes(r) {
+		if r.allowed[i].in && !m.byIndex[i].isFullMember() {
 			r.allowed[i].score = -infinity
 		}
 	}
