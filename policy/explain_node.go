@@ -37,10 +37,13 @@ func (t *trace) reason(x *traced, s *step) Reason {
 	case "resource-discovery":
 		r.Text = "resource-discovery=exclusive restricts the resource to other nodes"
 	case "clone-max":
-		r.Text = fmt.Sprintf("clone-max %d of %s is reached", x.cloneOf().cloneMax, s.object)
+		r.Text = fmt.Sprintf("clone-max %d of %s is reached", t.m.byID[s.object].cloneMax, s.object)
 	case "instances":
-		clone := x.cloneOf()
-		r.Text = fmt.Sprintf("%s already has an instance there (clone-node-max %d)", s.object, clone.nodeMax)
+		clone := t.m.byID[s.object] // or a bundle, whose containers belong to no clone
+		r.Text = fmt.Sprintf("%s already has an instance there (clone-node-max %d)", s.object, clone.perNode())
+		if clone.kind == Bundle {
+			r.Text = fmt.Sprintf("%s already has a container there (replicas-per-host %d)", s.object, clone.perNode())
+		}
 		if e := clone.allowed.at(s.n); e == nil || e.score < 0 {
 			r.Text = s.object + " may not run there"
 		}
