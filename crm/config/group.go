@@ -131,7 +131,7 @@ func (d *decoder) checkPromotable(b *block, clone policy.Resource) {
 	}
 	for _, p := range static.Primitives(clone.Children[0]) {
 		if class, typ := d.classOf(p); class != "" && !policy.Promotable(class, typ) && !slices.Contains(d.literalAgents, p.ID) {
-			d.errorf(b.head(), syntax.WrongBlock, "Not promotable", "%q is of class %s, and only ocf agents and the built-in agent postgres support the promoted role", p.ID, class)
+			d.errorf(b.head(), syntax.WrongBlock, "Not promotable", "%q is of class %s, and only ocf agents and the built-in agents postgres, mariadb, mysql and redis support the promoted role", p.ID, class)
 		}
 	}
 }
