@@ -40,8 +40,9 @@ func (f *fixer) awaitAgent(r policy.Reason, node string) Change {
 // keeperOf names the primitive whose agent keeps a node attribute, or is "". That of a promotable clone names
 // its attributes after the resource, and a ping has a parameter for the name.
 func keeperOf(c *policy.Config, attribute string) string {
+	view := static.Read(c)
 	for _, top := range c.Resources {
-		promotable := top.Kind == policy.Clone && static.True(top.Meta, "promotable")
+		promotable := view.Promotable(&top)
 		for _, r := range static.Primitives(top) {
 			switch {
 			case r.Type == "ping":

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/holdfast-ha/holdfast/crm/internal/language/static"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -176,19 +177,11 @@ func (w *imagined) cleanup(resource string) {
 // enlarge gives a node more of everything that some resource needs.
 func (w *imagined) enlarge(node string) {
 	set := policy.NVSet{ID: "imagined-capacity", Score: "INFINITY"}
-	var visit func([]policy.Resource)
-	visit = func(list []policy.Resource) {
-		for _, r := range list {
-			for _, u := range r.Utilization {
-				for _, p := range u.Pairs {
-					set.Pairs = append(set.Pairs, policy.Pair{Name: p.Name, Value: "100000"})
-				}
-			}
-			visit(r.Children)
+	for r := range static.All(w.Config.Resources, w.Config.Templates) {
+		for _, p := range static.Written(r.Utilization) {
+			set.Pairs = append(set.Pairs, policy.Pair{Name: p.Name, Value: "100000"})
 		}
 	}
-	visit(w.Config.Resources)
-	visit(w.Config.Templates)
 	if n := w.node(node); n != nil {
 		n.Utilization = first(set, n.Utilization)
 	}

@@ -154,7 +154,7 @@ func (a *attributeCall) lookUp(ctx context.Context) (*string, error) {
 		if asked := v.state.Settings.Nodes[a.Node]; a.isOption() {
 			values = v.properties()
 		} else if a.Name == "standby" && (a.Lasting && asked.Standby || !a.Lasting && asked.StandbyReboot) || a.Name == "maintenance" && a.Lasting && asked.Maintenance {
-			values[a.Name] = "on"
+			return new("on"), nil
 		}
 		if value, ok := values[cmp.Or(olderNames[a.Name], a.Name)]; ok {
 			return &value, nil

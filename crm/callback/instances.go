@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/holdfast-ha/holdfast/crm/api"
+	"github.com/holdfast-ha/holdfast/crm/internal/language/static"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/policy"
 )
@@ -96,28 +97,13 @@ var underWay = map[string]string{
 }
 
 // meta is a meta-attribute as it stands in the configuration, or "".
-func meta(r *policy.Resource, name string) string { return pairsOf(r.Meta)[name] }
+func meta(r *policy.Resource, name string) string { return static.Lookup(r.Meta, name).Text }
 
-// inherited is a meta-attribute of a resource, or else of what it is part of, of its template
-// or of the defaults.
+// inherited is a meta-attribute of the resource with an id, or "" if there is no such resource.
 func inherited(cfg *policy.Config, id, name string) string {
-	var look func(list []policy.Resource, above string) (string, bool)
-	look = func(list []policy.Resource, above string) (string, bool) {
-		for i := range list {
-			r := &list[i]
-			value := cmp.Or(meta(r, name), above)
-			if t := slices.IndexFunc(cfg.Templates, func(t policy.Resource) bool { return t.ID == r.Template }); t >= 0 {
-				value = cmp.Or(meta(r, name), meta(&cfg.Templates[t], name), above)
-			}
-			if r.ID == id {
-				return value, true
-			}
-			if value, found := look(r.Children, value); found {
-				return value, true
-			}
-		}
-		return "", false
+	view := static.Read(cfg)
+	if r := view.Resource(id); r != nil {
+		return view.Meta(r, name).Text
 	}
-	value, _ := look(cfg.Resources, pairsOf(cfg.ResourceDefaults)[name])
-	return value
+	return ""
 }

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/holdfast-ha/holdfast/crm/api"
+	"github.com/holdfast-ha/holdfast/crm/internal/language/static"
 	"github.com/holdfast-ha/holdfast/internal/lists"
 	"github.com/holdfast-ha/holdfast/policy"
 )
@@ -65,7 +66,7 @@ func (p *pcsCall) nodeValues(ctx context.Context) error {
 	}
 	p.line("Node %s:", map[string]string{"attribute": "Attributes", "utilization": "Utilization"}[kind])
 	for _, n := range v.config().Nodes {
-		values := pairsOf(map[string][]policy.NVSet{"attribute": n.Attributes, "utilization": n.Utilization}[kind])
+		values := static.Flat(map[string][]policy.NVSet{"attribute": n.Attributes, "utilization": n.Utilization}[kind])
 		text := ""
 		for _, name := range slices.Sorted(maps.Keys(values)) {
 			text += " " + name + "=" + values[name]

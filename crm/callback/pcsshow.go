@@ -12,6 +12,7 @@ import (
 	"strings"
 
 	"github.com/holdfast-ha/holdfast/crm/api"
+	"github.com/holdfast-ha/holdfast/crm/internal/language/static"
 	"github.com/holdfast-ha/holdfast/crm/render"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/policy"
@@ -253,15 +254,15 @@ func (p *pcsCall) printResource(r policy.Resource, indent string) {
 		p.line("%sResource: %s (class=%s type=%s)", indent, r.ID, r.Class, r.Type)
 	}
 	indent += "  "
-	p.printPairs(indent, "Attributes: "+r.ID+"-instance_attributes", pairsOf(r.Params))
-	p.printPairs(indent, "Meta Attributes: "+r.ID+"-meta_attributes", pairsOf(r.Meta))
-	p.printPairs(indent, "Utilization: "+r.ID+"-utilization", pairsOf(r.Utilization))
+	p.printPairs(indent, "Attributes: "+r.ID+"-instance_attributes", static.Flat(r.Params))
+	p.printPairs(indent, "Meta Attributes: "+r.ID+"-meta_attributes", static.Flat(r.Meta))
+	p.printPairs(indent, "Utilization: "+r.ID+"-utilization", static.Flat(r.Utilization))
 	for i, op := range r.Operations.List {
 		if i == 0 {
 			p.line("%sOperations:", indent)
 		}
-		values := pairsOf([]policy.NVSet{{Pairs: op.Attributes}})
-		values["interval"] = cmp.Or(op.Interval, "0s")
+		interval := []policy.Pair{{Name: "interval", Value: cmp.Or(op.Interval, "0s")}}
+		values := static.Flat([]policy.NVSet{{Pairs: append(interval, op.Attributes...)}})
 		p.printPairs(indent+"  ", op.Name+": "+cmp.Or(op.ID, r.ID+"-"+op.Name+"-interval-"+values["interval"]), values)
 	}
 	for _, child := range r.Children {

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/holdfast-ha/holdfast/crm/internal/language/static"
 	"github.com/holdfast-ha/holdfast/crm/internal/migrate/importer/model"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/fencing"
@@ -75,9 +76,9 @@ func (p *pcsCall) commitWith(ctx context.Context, commands, orders [][]string) e
 // 'crm configure', and orders of 'crm resource'.
 func updates(r *policy.Resource, words []string) (commands, orders [][]string, err error) {
 	for len(words) > 0 {
-		path, present, op := ".params.", pairsOf(r.Params), ""
+		path, present, op := ".params.", static.Flat(r.Params), ""
 		if words[0] == "meta" {
-			path, present, words = ".meta.", pairsOf(r.Meta), words[1:]
+			path, present, words = ".meta.", static.Flat(r.Meta), words[1:]
 		} else if words[0] == "op" && len(words) > 1 {
 			op, words = words[1], words[2:]
 		}
@@ -131,7 +132,7 @@ func operationOf(r *policy.Resource, name string, settings []setting) (path stri
 	if len(ops) == 0 {
 		return path, nil, nil
 	}
-	return path, pairsOf([]policy.NVSet{{Pairs: ops[0].Attributes}}), nil
+	return path, static.Flat([]policy.NVSet{{Pairs: ops[0].Attributes}}), nil
 }
 
 func withInterval(text string) func(policy.Op) bool {

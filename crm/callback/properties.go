@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/holdfast-ha/holdfast/crm/api"
+	"github.com/holdfast-ha/holdfast/crm/internal/language/static"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/internal/secretive"
 	"github.com/holdfast-ha/holdfast/policy"
@@ -55,9 +56,9 @@ func (c *call) commit(ctx context.Context, commands [][]string) error {
 func (v snapshot) defaults(section string) map[string]string {
 	switch section {
 	case "rsc_defaults":
-		return pairsOf(v.state.Config.Policy.ResourceDefaults)
+		return static.Flat(v.state.Config.Policy.ResourceDefaults)
 	case "op_defaults":
-		return pairsOf(v.state.Config.Policy.OpDefaults)
+		return static.Flat(v.state.Config.Policy.OpDefaults)
 	}
 	return map[string]string{}
 }
@@ -77,7 +78,7 @@ func (c *call) setProperties(ctx context.Context, settings []setting) error {
 	if err != nil {
 		return err
 	}
-	present := pairsOf(v.state.Config.Policy.Options)
+	present := static.Flat(v.state.Config.Policy.Options)
 	var options []setting
 	var begin, end bool
 	for _, s := range settings {

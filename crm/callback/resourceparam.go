@@ -5,11 +5,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 	"strings"
 	"time"
 
 	"github.com/holdfast-ha/holdfast/crm/api"
+	"github.com/holdfast-ha/holdfast/crm/internal/language/static"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/policy"
 )
@@ -51,36 +51,19 @@ func (r *resourceCall) valueOf(ctx context.Context, what string) (string, error)
 	if err != nil {
 		return "", err
 	}
-	effective := all.Effective(time.Now())
-	rsc := state.FindResource(effective, name)
+	view := static.Read(all.Effective(time.Now()))
+	rsc := view.Resource(name)
 	if rsc == nil {
 		return "", &api.Error{Kind: api.NoSuch, Message: "there is no resource " + name}
 	}
-	sets := rsc.Params
+	value := view.Param(rsc, what)
 	if r.meta {
-		sets = append(slices.Clone(rsc.Meta), inheritedMeta(effective, name)...)
+		value = view.Meta(rsc, what)
 	}
-	for _, set := range sets {
-		for _, p := range set.Pairs {
-			if p.Name == what {
-				return p.Value, nil
-			}
-		}
+	if value.Mentioned() {
+		return value.Any(), nil
 	}
 	return "", missing{}
-}
-
-// inheritedMeta are the meta-attributes that a resource gets from its group, its clone and the
-// defaults, the nearest first. Those behind a rule are left out.
-func inheritedMeta(c *policy.Config, name string) []policy.NVSet {
-	sets := slices.Clone(c.ResourceDefaults)
-	for list := c.Resources; ; {
-		i := slices.IndexFunc(list, func(r policy.Resource) bool { return r.ID != name && state.Descendants(&r)[name] })
-		if i < 0 {
-			return slices.DeleteFunc(sets, func(s policy.NVSet) bool { return len(s.Rules) > 0 })
-		}
-		sets, list = slices.Concat(list[i].Meta, sets), list[i].Children
-	}
 }
 
 func (r *resourceCall) set(ctx context.Context, what string) error {

@@ -110,11 +110,9 @@ var olderNames = map[string]string{
 // those that Pacemaker sets by itself and those that agents have set.
 func (v snapshot) properties() map[string]string {
 	all := map[string]string{}
-	for _, set := range v.state.Config.Policy.Options {
-		for _, p := range set.Pairs {
-			if value := state.Option(v.state.Config.Policy, p.Name); value != "" {
-				all[p.Name] = value
-			}
+	for _, p := range static.Written(v.state.Config.Policy.Options) {
+		if value := state.Option(v.state.Config.Policy, p.Name); value != "" {
+			all[p.Name] = value
 		}
 	}
 	for name, older := range olderNames {
@@ -159,7 +157,8 @@ func (v snapshot) config() *policy.Config {
 func (v snapshot) addLastingAttributes() {
 	for _, configured := range v.state.Effective(v.Time).Nodes {
 		if i := slices.IndexFunc(v.Nodes, func(n api.Node) bool { return n.Name == configured.Name }); i >= 0 {
-			all := pairsOf(configured.Attributes)
+			all := map[string]string{}
+			maps.Copy(all, static.Flat(configured.Attributes))
 			maps.Copy(all, v.Nodes[i].Attributes)
 			delete(all, "standby") // crm_mon shows it as the node's state
 			v.Nodes[i].Attributes = all
@@ -264,18 +263,4 @@ func (v snapshot) document(whole bool) (*element, error) {
 		root.set("cib-last-written", clock(v.Config.At)).optional("update-user", v.Config.Author)
 	}
 	return root, nil
-}
-
-// pairsOf merges sets without a rule: the first value of a name counts.
-func pairsOf(sets []policy.NVSet) map[string]string {
-	all := map[string]string{}
-	sets = slices.SortedStableFunc(slices.Values(sets), func(a, b policy.NVSet) int { return static.Score(b.Score) - static.Score(a.Score) })
-	for _, set := range slices.Backward(sets) {
-		for _, p := range set.Pairs {
-			if len(set.Rules) == 0 {
-				all[p.Name] = p.Value
-			}
-		}
-	}
-	return all
 }

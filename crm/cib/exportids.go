@@ -5,6 +5,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/holdfast-ha/holdfast/crm/internal/language/static"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -64,15 +65,9 @@ func xmlID(text string) string {
 
 // objectIDs visits the ids of what has a name of its own.
 func objectIDs(cfg *policy.Config, visit func(string)) {
-	var walk func([]policy.Resource)
-	walk = func(list []policy.Resource) {
-		for _, r := range list {
-			visit(r.ID)
-			walk(r.Children)
-		}
+	for r := range static.All(cfg.Resources, cfg.Templates) {
+		visit(r.ID)
 	}
-	walk(cfg.Resources)
-	walk(cfg.Templates)
 	for _, c := range cfg.Constraints {
 		visit(c.ID())
 	}

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/holdfast-ha/holdfast/crm/internal/decide"
+	"github.com/holdfast-ha/holdfast/crm/internal/language/static"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/policy"
 )
@@ -149,13 +150,13 @@ func behindClones(s *state.State) map[primitiveTask]bool {
 		return nil
 	}
 	c := s.Config.Policy
-	awaited, single := map[primitiveTask]bool{}, map[string]*policy.Resource{}
+	view, awaited, single := static.Read(c), map[primitiveTask]bool{}, map[string]*policy.Resource{}
 	for i := range c.Resources {
 		switch top := &c.Resources[i]; top.Kind {
 		case policy.Clone:
 			for part := range state.Descendants(top) {
 				for _, task := range []string{policy.TaskStart, policy.TaskStop} {
-					if flying[primitiveTask{task, part}] && !hasMinimum(top) {
+					if flying[primitiveTask{task, part}] && !hasMinimum(view, top) {
 						awaited[primitiveTask{task, top.ID}] = true
 					}
 				}
@@ -183,8 +184,6 @@ func behindClones(s *state.State) map[primitiveTask]bool {
 }
 
 // hasMinimum reports whether some instances of a clone are enough for what is ordered after it.
-func hasMinimum(clone *policy.Resource) bool {
-	return slices.ContainsFunc(clone.Meta, func(set policy.NVSet) bool {
-		return slices.ContainsFunc(set.Pairs, func(p policy.Pair) bool { return p.Name == "clone-min" && p.Value != "0" })
-	})
+func hasMinimum(view *static.View, clone *policy.Resource) bool {
+	return view.Meta(clone, "clone-min").May(func(value string) bool { return value != "" && value != "0" })
 }

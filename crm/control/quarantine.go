@@ -2,11 +2,10 @@ package control
 
 import (
 	"maps"
-	"slices"
-	"strings"
 	"time"
 
 	"github.com/holdfast-ha/holdfast/crm/internal/decide"
+	"github.com/holdfast-ha/holdfast/crm/internal/language/static"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/policy"
 )
@@ -94,9 +93,9 @@ func unplacedIn(d *decide.Decision) map[string]bool {
 // withoutPrimary returns the primitives that will run, and should be promoted somewhere but are not.
 // Whether a node has the data for that, its agent says only when it runs there.
 func withoutPrimary(d *decide.Decision) map[string]bool {
-	unled, tops := map[string]bool{}, decide.TopsOf(d.Input.Config)
+	unled, view := map[string]bool{}, static.Read(d.Input.Config)
 	for _, p := range d.Plan.Placement {
-		if name := state.BaseName(p.Resource); p.Role == policy.RoleUnpromoted && !p.Unmanaged && !keptUnpromoted(tops[name]) {
+		if name := state.BaseName(p.Resource); p.Role == policy.RoleUnpromoted && !p.Unmanaged && !keptUnpromoted(view, name) {
 			unled[name] = true
 		}
 	}
@@ -108,15 +107,13 @@ func withoutPrimary(d *decide.Decision) map[string]bool {
 	return unled
 }
 
-// keptUnpromoted says whether somebody has asked that a clone, or a part of it, be not promoted.
-func keptUnpromoted(r *policy.Resource) bool {
-	if r == nil {
-		return true // it was removed
-	}
-	for _, set := range r.Meta {
-		if i := slices.IndexFunc(set.Pairs, func(p policy.Pair) bool { return p.Name == "target-role" }); i >= 0 {
-			return slices.Contains([]string{"unpromoted", "slave"}, strings.ToLower(set.Pairs[i].Value))
+// keptUnpromoted reports whether somebody has asked that the clone around a primitive, or a part of it, be not promoted.
+func keptUnpromoted(view *static.View, primitive string) bool {
+	clone := view.Top(primitive)
+	for r := range static.Parts(clone) {
+		if view.Meta(r, "target-role").MayBe("Unpromoted", "Slave") {
+			return true
 		}
 	}
-	return slices.ContainsFunc(r.Children, func(child policy.Resource) bool { return keptUnpromoted(&child) })
+	return clone == nil // the primitive was removed
 }

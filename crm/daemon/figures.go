@@ -17,6 +17,7 @@ import (
 	"github.com/holdfast-ha/holdfast/agents/balance"
 	"github.com/holdfast-ha/holdfast/agents/systemd"
 	"github.com/holdfast-ha/holdfast/crm/executor"
+	"github.com/holdfast-ha/holdfast/crm/internal/language/static"
 	"github.com/holdfast-ha/holdfast/crm/internal/node/backend"
 	"github.com/holdfast-ha/holdfast/crm/internal/node/handshake"
 	"github.com/holdfast-ha/holdfast/crm/internal/node/local"
@@ -85,17 +86,7 @@ type withMainProcess interface{ MainProcess(agents.Request) int }
 // measurable are the resources on this node whose processes can be told from others.
 func (s *metricsService) measurable(st *state.State) (out []collect.Resource) {
 	runs, specs := s.exec().Started(), map[string]agents.Spec{}
-	note := func(r *policy.Resource) {
-		if _, known := specs[r.Template]; known {
-			specs[r.ID] = specs[r.Template]
-		} else {
-			specs[r.ID] = agents.Spec{Class: r.Class, Provider: r.Provider, Type: r.Type}
-		}
-	}
-	for i := range st.Config.Policy.Templates {
-		note(&st.Config.Policy.Templates[i])
-	}
-	state.EachResource(st.Config.Policy, note)
+	state.EachResource(st.Config.Policy, func(r *policy.Resource) { specs[r.ID] = static.Agent(r, st.Config.Policy) })
 	for _, name := range mapkeys.Sorted(runs) {
 		r, params := collect.Resource{Name: state.BaseName(name)}, runs[name].Params
 		spec := specs[r.Name]

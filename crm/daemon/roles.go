@@ -2,7 +2,6 @@ package daemon
 
 import (
 	"slices"
-	"strings"
 
 	"github.com/holdfast-ha/holdfast/agents"
 	"github.com/holdfast-ha/holdfast/crm/internal/language/static"
@@ -18,32 +17,23 @@ type roleSource struct{ *Daemon }
 
 // Names are the resources, and those with a promoted role.
 func (r roleSource) Names() (all, promotable []string) {
-	var walk func(list []policy.Resource, promoted bool)
-	walk = func(list []policy.Resource, promoted bool) {
-		for i := range list {
-			res := &list[i]
-			if res.Kind == policy.Primitive || res.Kind == policy.Group && !promoted {
-				all = append(all, res.ID)
-				if promoted {
-					promotable = append(promotable, res.ID)
-				}
-			}
-			walk(res.Children, promoted || isPromotable(res))
-		}
-	}
-	walk(r.machine.State().Config.Policy.Resources, false)
-	return all, promotable
+	return roleNames(r.machine.State().Config.Policy)
 }
 
-func isPromotable(r *policy.Resource) bool {
-	for _, set := range r.Meta {
-		for _, p := range set.Pairs {
-			if p.Name == "promotable" {
-				return strings.EqualFold(p.Value, "true") || p.Value == "1"
+func roleNames(c *policy.Config) (all, promotable []string) {
+	view := static.Read(c)
+	for i := range c.Resources {
+		promoted := view.Promotable(&c.Resources[i])
+		for r := range static.Parts(&c.Resources[i]) {
+			if r.Kind == policy.Primitive || r.Kind == policy.Group && !promoted {
+				all = append(all, r.ID)
+			}
+			if r.Kind == policy.Primitive && promoted {
+				promotable = append(promotable, r.ID)
 			}
 		}
 	}
-	return false
+	return all, promotable
 }
 
 // Role is what the agent said last. No monitor runs in maintenance, but the agents of replicated
@@ -89,5 +79,5 @@ func (r roleSource) Connected(resource string) bool {
 	if r.member.View().Quorum {
 		return true
 	}
-	return state.FindResource(&policy.Config{Resources: static.Standalone(r.machine.State().InForce())}, resource) != nil
+	return static.Find(static.Standalone(r.machine.State().InForce()), resource) != nil
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/config"
 	"github.com/holdfast-ha/holdfast/crm/internal/change/precheck"
 	"github.com/holdfast-ha/holdfast/crm/internal/language/limits"
+	"github.com/holdfast-ha/holdfast/crm/internal/language/static"
 	"github.com/holdfast-ha/holdfast/crm/internal/node/gctune"
 	"github.com/holdfast-ha/holdfast/crm/internal/node/local"
 	"github.com/holdfast-ha/holdfast/crm/state"
@@ -123,19 +124,18 @@ func unitsApart(c *policy.Config) systemd.Apart {
 // included.
 func resourceNames(list []policy.Resource) []string {
 	var names []string
-	for i := range list {
-		names = append(append(names, list[i].ID), resourceNames(list[i].Children)...)
+	for r := range static.All(list) {
+		names = append(names, r.ID)
 	}
 	return names
 }
 
 func managedUnits(list []policy.Resource) []string {
 	var units []string
-	for i := range list {
-		if slices.Contains([]string{"systemd", "service", "lsb"}, list[i].Class) { // an init script is a unit, too, where there is systemd
-			units = append(units, list[i].Type)
+	for r := range static.All(list) {
+		if slices.Contains([]string{"systemd", "service", "lsb"}, r.Class) { // an init script is a unit, too, where there is systemd
+			units = append(units, r.Type)
 		}
-		units = append(units, managedUnits(list[i].Children)...)
 	}
 	slices.SortFunc(units, strings.Compare)
 	return slices.Compact(units)

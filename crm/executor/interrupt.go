@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/holdfast-ha/holdfast/agents"
+	"github.com/holdfast-ha/holdfast/crm/internal/language/static"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/internal/trait"
 	"github.com/holdfast-ha/holdfast/policy"
@@ -75,10 +76,8 @@ func isRemoved(s *state.State, op *state.Operation) bool {
 func configuredParams(s *state.State, op *state.Operation) []string {
 	var out []string
 	if r := state.FindResource(s.InForce(), state.BaseName(op.Action.Resource)); r != nil {
-		for _, set := range r.Params {
-			for _, p := range set.Pairs {
-				out = append(out, p.Name+"="+p.Value)
-			}
+		for _, p := range static.Written(r.Params) {
+			out = append(out, p.Name+"="+p.Value)
 		}
 	}
 	slices.Sort(out)

@@ -16,8 +16,8 @@ func (d *display) clone(r policy.Resource) {
 		return
 	}
 	child := r.Children[0]
-	promotable := policy.IsTrue(d.lookup.inherited("promotable", child, r))
-	unique := d.lookup.isUnique(r, child)
+	promotable := d.lookup.values.Meta(&child, "promotable").True()
+	unique := d.lookup.isUnique(child)
 	var kinds []string
 	if promotable {
 		kinds = append(kinds, "promotable")
@@ -36,11 +36,11 @@ func (d *display) clone(r policy.Resource) {
 	})
 }
 
-func (l *lookup) isUnique(clone, child policy.Resource) bool {
-	if value := l.inherited("globally-unique", child, clone); value != "" {
+func (l *lookup) isUnique(child policy.Resource) bool {
+	if value := l.values.Meta(&child, "globally-unique").Text; value != "" {
 		return policy.IsTrue(value)
 	}
-	return count(l.inherited("clone-node-max", child, clone), 1) > 1
+	return count(l.values.Meta(&child, "clone-node-max").Text, 1) > 1
 }
 
 // numbered says whether a name is that of an instance with its own identity.
@@ -83,7 +83,7 @@ func (c *cloneDisplay) everyInstance() {
 func (c *cloneDisplay) instance(suffix string, places func(policy.Resource) []policy.Placement) {
 	show := func() {
 		for _, m := range c.primitives() {
-			line := c.plainLine(m, c.child, c.clone)
+			line := c.plainLine(m)
 			line.id, line.places = m.ID+suffix, c.roles(places(m))
 			running := slices.ContainsFunc(line.places, isActive)
 			if !running && !c.Inactive || running && c.ByNode {
@@ -194,7 +194,7 @@ func (c *cloneDisplay) stopped(active []string) {
 		return
 	}
 	word := c.bad("Stopped")
-	if strings.EqualFold(c.lookup.inherited("target-role", c.child, c.clone), "Stopped") {
+	if strings.EqualFold(c.lookup.values.Meta(&c.child, "target-role").Text, "Stopped") {
 		word = "Stopped (disabled)"
 	}
 	c.item(word + ": " + nodeSet(sortedNames(names)))

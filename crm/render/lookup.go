@@ -2,20 +2,20 @@ package render
 
 import (
 	"fmt"
-	"math"
 	"strconv"
 
+	"github.com/holdfast-ha/holdfast/crm/internal/language/static"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
 // lookup answers questions about a view quickly.
 type lookup struct {
 	config    *policy.Config
+	values    *static.View
 	nodes     map[string]policy.NodeView
 	members   int // nodes that are not remote
 	exact     map[string][]policy.Placement
 	instances map[string][]policy.Placement // by base name
-	templates map[string]policy.Resource
 	guests    map[string]bool
 	unique    map[string]bool   // primitives in clones whose instances differ
 	agents    map[string]string // of configured primitives, the parts of bundles included
@@ -29,7 +29,6 @@ func newLookup(v View) lookup {
 		nodes:     make(map[string]policy.NodeView),
 		exact:     placesBy(v.Placement, func(resource string) string { return resource }),
 		instances: placesBy(v.Placement, baseName),
-		templates: make(map[string]policy.Resource),
 		guests:    make(map[string]bool),
 		agents:    make(map[string]string),
 		unique:    make(map[string]bool),
@@ -43,13 +42,16 @@ func newLookup(v View) lookup {
 			l.members++
 		}
 	}
-	for _, t := range l.config.Templates {
-		l.templates[t.ID] = t
+	l.values, l.maintained = static.Read(l.config), make(map[string]bool)
+	for r := range static.All(l.config.Resources) {
+		if l.values.Meta(r, "maintenance").True() {
+			l.maintained[r.ID] = true
+		}
+		l.noteGuests(*r)
 	}
-	l.maintained = make(map[string]bool)
-	l.findMaintained(l.config.Resources)
-	l.findGuests(l.config.Resources)
-	l.findAgents(l.config.Resources)
+	for r := range static.All(l.config.Resources) {
+		l.noteAgents(*r)
+	}
 	l.findUnique(l.config.Resources)
 	return l
 }
@@ -72,24 +74,21 @@ func placesBy(list []policy.Placement, name func(resource string) string) map[st
 	return by
 }
 
-// findGuests notes the names of nodes that live in a resource.
-func (l *lookup) findGuests(resources []policy.Resource) {
-	for _, r := range resources {
-		if name := l.meta(r, "remote-node"); name != "" {
-			l.guests[name] = true
-			l.agents[name] = "ocf:pacemaker:remote"
-		}
-		for k := range replicas(r) {
-			l.guests[fmt.Sprintf("%s-%d", r.ID, k)] = true
-		}
-		l.findGuests(r.Children)
+// noteGuests notes the names of the nodes that live in a resource.
+func (l *lookup) noteGuests(r policy.Resource) {
+	if name := l.values.OwnMeta(&r, "remote-node").Text; name != "" {
+		l.guests[name] = true
+		l.agents[name] = "ocf:pacemaker:remote"
+	}
+	for k := range replicas(r) {
+		l.guests[fmt.Sprintf("%s-%d", r.ID, k)] = true
 	}
 }
 
 // findUnique notes which primitives have instances with their own identity.
 func (l *lookup) findUnique(resources []policy.Resource) {
 	for _, r := range resources {
-		if r.Kind != policy.Clone || len(r.Children) == 0 || !l.isUnique(r, r.Children[0]) {
+		if r.Kind != policy.Clone || len(r.Children) == 0 || !l.isUnique(r.Children[0]) {
 			continue
 		}
 		l.unique[r.Children[0].ID] = true
@@ -99,93 +98,24 @@ func (l *lookup) findUnique(resources []policy.Resource) {
 	}
 }
 
-// findAgents notes which agent each configured primitive has.
-func (l *lookup) findAgents(resources []policy.Resource) {
-	for _, r := range resources {
-		if r.Kind == policy.Primitive {
-			l.agents[r.ID] = l.agent(r)
-		}
-		for k := range replicas(r) {
-			l.agents[containerName(r, strconv.Itoa(k))] = "ocf:heartbeat:" + r.Bundle.Runtime
-			l.agents[fmt.Sprintf("%s-%d", r.ID, k)] = "ocf:pacemaker:remote"
-			if address := bundleAddress(r, k); address != "" {
-				l.agents[r.ID+"-ip-"+address] = "ocf:heartbeat:IPaddr2"
-			}
-		}
-		l.findAgents(r.Children)
+// noteAgents notes the agent of a primitive, or those of the parts of a bundle.
+func (l *lookup) noteAgents(r policy.Resource) {
+	if r.Kind == policy.Primitive {
+		l.agents[r.ID] = l.agent(r)
 	}
-}
-
-// meta is a meta-attribute as far as it is plain to see: sets with rules do
-// not count, a higher score wins, then the later set.
-func (l *lookup) meta(r policy.Resource, name string) string {
-	if value, ok := pairValue(r.Meta, name); ok {
-		return value
-	}
-	if t, ok := l.templates[r.Template]; ok {
-		value, _ := pairValue(t.Meta, name)
-		return value
-	}
-	return ""
-}
-
-func (l *lookup) findMaintained(list []policy.Resource, parents ...policy.Resource) {
-	for _, r := range list {
-		if policy.IsTrue(l.inherited("maintenance", r, parents...)) {
-			l.maintained[r.ID] = true
-		}
-		if len(r.Children) > 0 {
-			l.findMaintained(r.Children, append([]policy.Resource{r}, parents...)...)
+	for k := range replicas(r) {
+		l.agents[containerName(r, strconv.Itoa(k))] = "ocf:heartbeat:" + r.Bundle.Runtime
+		l.agents[fmt.Sprintf("%s-%d", r.ID, k)] = "ocf:pacemaker:remote"
+		if address := bundleAddress(r, k); address != "" {
+			l.agents[r.ID+"-ip-"+address] = "ocf:heartbeat:IPaddr2"
 		}
 	}
-}
-
-// inherited is a meta-attribute of r, or else of one of its parents, nearest
-// first, or else of the resource defaults.
-func (l *lookup) inherited(name string, r policy.Resource, parents ...policy.Resource) string {
-	for _, x := range append([]policy.Resource{r}, parents...) {
-		if value := l.meta(x, name); value != "" {
-			return value
-		}
-	}
-	value, _ := pairValue(l.config.ResourceDefaults, name)
-	return value
-}
-
-func pairValue(sets []policy.NVSet, name string) (value string, found bool) {
-	best := math.MinInt
-	for _, s := range sets {
-		score := score(s.Score)
-		if len(s.Rules) > 0 || found && score < best {
-			continue
-		}
-		for _, p := range s.Pairs {
-			if p.Name == name && !p.NoValue {
-				value, found, best = p.Value, true, score
-				break
-			}
-		}
-	}
-	return value, found
-}
-
-func score(text string) int {
-	switch text {
-	case "INFINITY", "+INFINITY":
-		return math.MaxInt
-	case "-INFINITY":
-		return math.MinInt
-	}
-	n, _ := strconv.Atoi(text)
-	return n
 }
 
 // agent is "ocf:heartbeat:IPaddr2", or "systemd:nginx".
 func (l *lookup) agent(r policy.Resource) string {
-	if t, ok := l.templates[r.Template]; ok {
-		r = t
-	}
-	return Agent(r.Class, r.Provider, r.Type)
+	spec := static.Agent(&r, l.config)
+	return Agent(spec.Class, spec.Provider, spec.Type)
 }
 
 // Agent joins the parts of an agent's name.
@@ -239,5 +169,5 @@ func (l *lookup) count(r policy.Resource) int {
 }
 
 func (l *lookup) cloneMax(r policy.Resource) int {
-	return count(l.inherited("clone-max", r), max(len(l.nodes)-len(l.guests), l.members))
+	return count(l.values.Meta(&r, "clone-max").Text, max(len(l.nodes)-len(l.guests), l.members))
 }

@@ -39,13 +39,13 @@ func (d *display) resourceList() {
 }
 
 // resource shows one top-level resource, or a member of a group.
-func (d *display) resource(r policy.Resource, parents ...policy.Resource) {
+func (d *display) resource(r policy.Resource) {
 	if d.hidden(r) {
 		return
 	}
 	switch r.Kind {
 	case policy.Primitive:
-		d.item(d.line(d.plainLine(r, parents...)))
+		d.item(d.line(d.plainLine(r)))
 	case policy.Group:
 		d.item("Resource Group: " + r.ID + d.collectiveFlags(r) + ":")
 		d.under(func() { d.members(r) })
@@ -58,7 +58,7 @@ func (d *display) resource(r policy.Resource, parents ...policy.Resource) {
 
 func (d *display) members(group policy.Resource) {
 	for _, m := range group.Children {
-		d.resource(m, group)
+		d.resource(m)
 	}
 }
 
@@ -98,10 +98,10 @@ type resourceLine struct {
 	noNode   bool // the node is plain from the context
 }
 
-func (d *display) plainLine(r policy.Resource, parents ...policy.Resource) resourceLine {
+func (d *display) plainLine(r policy.Resource) resourceLine {
 	return resourceLine{
 		id: r.ID, agent: d.lookup.agent(r), places: d.lookup.exact[r.ID],
-		disabled: strings.EqualFold(d.lookup.inherited("target-role", r, parents...), "Stopped"),
+		disabled: strings.EqualFold(d.lookup.values.Meta(&r, "target-role").Text, "Stopped"),
 	}
 }
 
@@ -212,19 +212,18 @@ func (d *display) flags(sum policy.Placement, active []policy.Placement) []strin
 }
 
 func (d *display) maintenanceMode() bool {
-	value, _ := pairValue(d.lookup.config.Options, "maintenance-mode")
-	return policy.IsTrue(value)
+	return d.lookup.values.Option("maintenance-mode").True()
 }
 
 // collectiveFlags is what a group, clone or bundle says after its name.
 func (d *display) collectiveFlags(r policy.Resource, more ...string) string {
 	flags := more
-	if strings.EqualFold(d.lookup.meta(r, "target-role"), "Stopped") {
+	if strings.EqualFold(d.lookup.values.OwnMeta(&r, "target-role").Text, "Stopped") {
 		flags = append(flags, "disabled")
 	}
-	managed := d.lookup.meta(r, "is-managed")
+	managed := d.lookup.values.OwnMeta(&r, "is-managed").Text
 	switch {
-	case d.maintenanceMode() || policy.IsTrue(d.lookup.meta(r, "maintenance")):
+	case d.maintenanceMode() || policy.IsTrue(d.lookup.values.OwnMeta(&r, "maintenance").Text):
 		flags = append(flags, "maintenance")
 	case managed != "" && managed != "default" && !policy.IsTrue(managed):
 		flags = append(flags, "unmanaged")

@@ -5,6 +5,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/holdfast-ha/holdfast/crm/internal/language/static"
 	"github.com/holdfast-ha/holdfast/crm/internal/service/reach"
 	"github.com/holdfast-ha/holdfast/crm/state/internal/tree"
 	"github.com/holdfast-ha/holdfast/policy"
@@ -68,7 +69,7 @@ func (t trait) of(class, name string) bool {
 func IsBuiltInDatabase(r *policy.Resource) bool { return recordsPrimary.of(r.Class, r.Type) }
 
 func (a agent) matches(r *policy.Resource) bool {
-	given := func(name string) bool { _, ok := tree.Param(r, name); return ok }
+	given := func(name string) bool { _, ok := tree.FirstValue(r.Params, name); return ok }
 	return a.class == r.Class && (a.name == "" || a.name == r.Type) && (a.params == nil || slices.ContainsFunc(a.params, given))
 }
 
@@ -82,7 +83,7 @@ func agentsFormat(c *policy.Config) uint64 {
 		format = 9
 	}
 	look := func(r *policy.Resource) {
-		r = tree.Expanded(r, c)
+		r = static.Expanded(r, c)
 		for _, a := range agents {
 			if a.matches(r) {
 				format = max(format, a.format)
@@ -91,7 +92,7 @@ func agentsFormat(c *policy.Config) uint64 {
 		for _, op := range r.Operations.List {
 			format = max(format, checksFormat(op.Check()))
 		}
-		if checks, _ := tree.Param(r, "checks"); balances.of(r.Class, r.Type) {
+		if checks, _ := tree.FirstValue(r.Params, "checks"); balances.of(r.Class, r.Type) {
 			format = max(format, checksFormat(checks))
 		}
 	}

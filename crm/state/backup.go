@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/holdfast-ha/holdfast/crm/internal/language/static"
 	"github.com/holdfast-ha/holdfast/crm/internal/service/drbd"
 	"github.com/holdfast-ha/holdfast/crm/state/internal/tree"
 	"github.com/holdfast-ha/holdfast/internal/mapkeys"
@@ -125,19 +126,17 @@ func (r *RestoreBackup) KeepReplication(now *State) (omitted []string) {
 // that are not built in name them after the resource, as in db-data-status, db_REPL_INFO and master-db.
 func recordsOf(configs ...*policy.Config) func(name string) bool {
 	var prefixes, scores []string
-	promotable := func(set policy.NVSet) bool {
-		return slices.ContainsFunc(set.Pairs, func(p policy.Pair) bool { return p.Name == "promotable" && policy.IsTrue(p.Value) })
-	}
 	for _, c := range configs {
 		for _, top := range c.Resources {
-			tree.EachResource(&policy.Config{Resources: []policy.Resource{top}}, func(r *policy.Resource) {
+			promotable := slices.ContainsFunc(static.WrittenValues(top.Meta, "promotable"), policy.IsTrue)
+			for r := range static.Parts(&top) {
 				if IsBuiltInDatabase(r) {
 					prefixes = append(prefixes, r.Type+"-")
 				}
-				if slices.ContainsFunc(top.Meta, promotable) {
+				if promotable {
 					prefixes, scores = append(prefixes, r.ID+"-", r.ID+"_"), append(scores, "master-"+r.ID)
 				}
-			})
+			}
 		}
 	}
 	return func(name string) bool {

@@ -4,7 +4,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/holdfast-ha/holdfast/crm/state/internal/tree"
 	"github.com/holdfast-ha/holdfast/fencing"
 	"github.com/holdfast-ha/holdfast/policy"
 )
@@ -34,7 +33,7 @@ func TestABackupBringsBackWhatWasSet(t *testing.T) {
 	if !fresh.s.Settings.Nodes["n1"].Standby || n1.Lasting["rack"] != "4" || n1.Boot != 7 || fresh.s.Attributes["site"] != "here" {
 		t.Errorf("restored: %+v, %+v, %v", fresh.s.Settings, n1, fresh.s.Attributes)
 	}
-	if set := fresh.s.Settings.Cluster; !set.Maintenance || set.By != "root@n1" || tree.Option(fresh.s.Effective(timeOf(fresh.s)), "maintenance-mode") != "true" {
+	if set := fresh.s.Settings.Cluster; !set.Maintenance || set.By != "root@n1" || Option(fresh.s.Effective(timeOf(fresh.s)), "maintenance-mode") != "true" {
 		t.Errorf("the cluster was in maintenance, and is not: %+v", set)
 	}
 	saved.Settings.Cluster = ClusterSetting{}

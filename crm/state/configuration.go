@@ -1,13 +1,30 @@
 package state
 
 import (
+	"strconv"
+
+	"github.com/holdfast-ha/holdfast/crm/internal/language/static"
 	"github.com/holdfast-ha/holdfast/crm/state/internal/reconfig"
 	"github.com/holdfast-ha/holdfast/crm/state/internal/tree"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
-// Option is the plain value of a cluster option, or "" when it is not set.
-func Option(c *policy.Config, name string) string { return tree.Option(c, name) }
+// Option is the value of a cluster option while no rule holds, or "" when it is not set.
+func Option(c *policy.Config, name string) string { return static.Read(c).Option(name).Text }
+
+// viewFormat is the log format from which entries read the configuration as the policy engine does.
+const viewFormat = 11
+
+// option is [Option] for the entry that is being applied. Before viewFormat, an infinite score counts as 0.
+func (t *transition) option(name string) string {
+	if t.c.Log >= viewFormat {
+		return Option(t.s.Config.Policy, name)
+	}
+	return tree.ValueBefore11(t.s.Config.Policy.Options, name, func(score string) int {
+		n, _ := strconv.Atoi(score)
+		return n
+	})
+}
 
 // BaseName drops an instance number: "db:0" is an instance of "db".
 func BaseName(rsc string) string { return tree.BaseName(rsc) }

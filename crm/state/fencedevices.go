@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/holdfast-ha/holdfast/crm/internal/language/static"
 	"github.com/holdfast-ha/holdfast/crm/state/internal/reconfig"
 	"github.com/holdfast-ha/holdfast/crm/state/internal/tree"
 	"github.com/holdfast-ha/holdfast/fencing"
@@ -20,7 +21,7 @@ import (
 // nothing could start for that reason. Where a location allows one somewhere, it counts alone;
 // bans count in any case.
 func placeDevices(c *policy.Config) []policy.Constraint {
-	if !policy.IsFalse(tree.Option(c, "symmetric-cluster")) {
+	if !policy.IsFalse(Option(c, "symmetric-cluster")) {
 		return nil
 	}
 	var out []policy.Constraint
@@ -55,9 +56,10 @@ func locates(c *policy.Config, k policy.Constraint, name string) bool {
 // moves to the node with the least load, which is the one that a failing service is leaving, and the service's
 // start waits for that move.
 func stickyDevices(c *policy.Config) []policy.Resource {
+	sticky := func(sets []policy.NVSet) bool { return static.Lookup(sets, "resource-stickiness").Any() != "" }
 	list, copied := c.Resources, false
 	for i := range list {
-		if r := &list[i]; r.Class != "stonith" || r.Template != "" || tree.Meta(r, c, "resource-stickiness") != "" {
+		if r := &list[i]; r.Class != "stonith" || r.Template != "" || sticky(r.Meta) || sticky(c.ResourceDefaults) {
 			continue
 		}
 		if !copied {
@@ -76,7 +78,7 @@ func CanTarget(r *policy.Resource, node string) bool {
 		return canTarget(r, node)
 	}
 	// The engine's precedence decides between the sets. A value that only sets with rules give is taken from the first of them.
-	values, _ := policy.NewEvaluator(&policy.Config{}).Primitive(r)
+	values := static.Flat(r.Params)
 	var winners policy.NVSet
 	for _, name := range mapkeys.Sorted(values) {
 		winners.Pairs = append(winners.Pairs, policy.Pair{Name: name, Value: values[name]})
@@ -91,8 +93,8 @@ func canTarget(r *policy.Resource, node string) bool {
 	if reconfig.Removing(r) || onePlugForMany(r) {
 		return false
 	}
-	list, hasList := tree.Param(r, "pcmk_host_list")
-	hostMap, hasMap := tree.Param(r, "pcmk_host_map")
+	list, hasList := tree.FirstValue(r.Params, "pcmk_host_list")
+	hostMap, hasMap := tree.FirstValue(r.Params, "pcmk_host_map")
 	if !hasList && !hasMap {
 		return true
 	}
@@ -110,14 +112,14 @@ func canTarget(r *policy.Resource, node string) bool {
 }
 
 func onePlugForMany(r *policy.Resource) bool {
-	plug, _ := tree.Param(r, "plug")
-	port, _ := tree.Param(r, "port")
+	plug, _ := tree.FirstValue(r.Params, "plug")
+	port, _ := tree.FirstValue(r.Params, "port")
 	if plug+port == "" {
 		return false
 	}
 	params := map[string]string{"plug": plug, "port": port}
 	for _, name := range []string{"pcmk_host_list", "pcmk_host_map", "pcmk_host_check", "pcmk_host_argument"} {
-		if value, given := tree.Param(r, name); given {
+		if value, given := tree.FirstValue(r.Params, name); given {
 			params[name] = value
 		}
 	}
@@ -154,12 +156,10 @@ func fenceDevices(c *policy.Config) map[string]map[string]string {
 		if r.Class != "stonith" {
 			continue
 		}
-		r = tree.Expanded(r, c)
+		r = static.Expanded(r, c)
 		said := map[string]string{"agent": r.Type}
-		for _, set := range r.Params {
-			for _, p := range set.Pairs {
-				said["param "+p.Name] = p.Value
-			}
+		for _, p := range static.Written(r.Params) {
+			said["param "+p.Name] = p.Value
 		}
 		out[r.ID] = said
 	}
@@ -171,7 +171,7 @@ func fenceDevices(c *policy.Config) map[string]map[string]string {
 func fenceDevicesWithSets(c *policy.Config) map[string]map[string]string {
 	out := fenceDevices(c)
 	for i := range c.Resources {
-		r := tree.Expanded(&c.Resources[i], c)
+		r := static.Expanded(&c.Resources[i], c)
 		if out[r.ID] == nil || len(r.Params) == 1 && len(r.Params[0].Rules) == 0 {
 			continue
 		}

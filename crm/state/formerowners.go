@@ -3,6 +3,7 @@ package state
 import (
 	"slices"
 
+	"github.com/holdfast-ha/holdfast/crm/internal/language/static"
 	"github.com/holdfast-ha/holdfast/crm/state/internal/reconfig"
 	"github.com/holdfast-ha/holdfast/crm/state/internal/tree"
 	"github.com/holdfast-ha/holdfast/internal/mapkeys"
@@ -71,11 +72,9 @@ func configuredWith(c *policy.Config, r *policy.Resource, mark string) bool {
 	if r == nil || reconfig.Removing(r) {
 		return false
 	}
-	for _, set := range tree.Expanded(r, c).Params {
-		for _, p := range set.Pairs {
-			if slices.Contains(reconfig.Marks(p.Name, p.Value), mark) {
-				return true
-			}
+	for _, p := range static.Written(static.Expanded(r, c).Params) {
+		if slices.Contains(reconfig.Marks(p.Name, p.Value), mark) {
+			return true
 		}
 	}
 	return false

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/holdfast-ha/holdfast/crm/internal/language/static"
 	"github.com/holdfast-ha/holdfast/crm/state/internal/tree"
 	"github.com/holdfast-ha/holdfast/policy"
 )
@@ -23,9 +24,9 @@ func withoutCircles(c *policy.Config) []policy.Constraint {
 		group *policy.Resource
 		index int
 	}
-	places := map[string]place{}
+	view, places := static.Read(c), map[string]place{}
 	tree.Each(c.Resources, func(g *policy.Resource) {
-		if g.Kind != policy.Group || policy.IsFalse(tree.Meta(g, c, "collocated")) {
+		if g.Kind != policy.Group || view.Meta(g, "collocated").May(policy.IsFalse) {
 			return
 		}
 		places[g.ID] = place{g, len(g.Children)}

@@ -60,7 +60,7 @@ var planToFence = policy.NVSet{ID: "plan-to-fence", Score: tree.TopScore, Pairs:
 
 // InMaintenance says whether the whole cluster is, by its setting or by the configuration.
 func (s *State) InMaintenance() bool {
-	return s.Settings.Cluster.Maintenance || policy.IsTrue(tree.Option(s.Config.Policy, "maintenance-mode"))
+	return s.Settings.Cluster.Maintenance || policy.IsTrue(Option(s.Config.Policy, "maintenance-mode"))
 }
 
 // over lays the setting of the whole cluster over its options. No score would do: the engine takes a set
@@ -69,10 +69,7 @@ func (c ClusterSetting) over(options []policy.NVSet) []policy.NVSet {
 	if !c.Maintenance {
 		return options
 	}
-	options = slices.Clone(options)
-	for i := range options {
-		options[i].Pairs = slices.DeleteFunc(slices.Clone(options[i].Pairs), func(p policy.Pair) bool { return p.Name == "maintenance-mode" })
-	}
+	options = static.Without(options, "maintenance-mode")
 	return append(options, policy.NVSet{ID: "cluster-settings", Score: tree.TopScore, Pairs: []policy.Pair{{Name: "maintenance-mode", Value: "true"}}})
 }
 

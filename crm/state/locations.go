@@ -21,7 +21,7 @@ type whereabouts struct {
 type onNode struct{ primitive, node string }
 
 func (t *transition) whereabouts() *whereabouts {
-	w := &whereabouts{busy: map[onNode]bool{}, probes: !policy.IsFalse(tree.Option(t.s.Config.Policy, "enable-startup-probes"))}
+	w := &whereabouts{busy: map[onNode]bool{}, probes: !policy.IsFalse(t.option("enable-startup-probes"))}
 	for _, op := range t.s.Pending {
 		if !op.GivesUp() {
 			w.busy[onNode{tree.BaseName(op.Action.Resource), op.Node}] = true

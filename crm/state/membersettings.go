@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/holdfast-ha/holdfast/crm/internal/language/static"
 	"github.com/holdfast-ha/holdfast/crm/state/internal/tree"
 	"github.com/holdfast-ha/holdfast/policy"
 )
@@ -19,7 +20,7 @@ func (s *State) ResourceSettings() map[string]ResourceSetting {
 	if len(s.Settings.Resources) == 0 {
 		return nil
 	}
-	all := maps.Clone(s.Settings.Resources)
+	view, all := static.Read(s.Config.Policy), maps.Clone(s.Settings.Resources)
 	alone := map[string]ResourceSetting{} // what is left alone, by its own setting or an outer one
 	var walk func(list []policy.Resource, outer ResourceSetting)
 	walk = func(list []policy.Resource, outer ResourceSetting) {
@@ -37,7 +38,7 @@ func (s *State) ResourceSettings() map[string]ResourceSetting {
 						*to = value
 					}
 				}
-				if own.TargetRole != "" || inner.TargetRole == "Stopped" || !StoppedByText(s.Config.Policy, r) {
+				if own.TargetRole != "" || inner.TargetRole == "Stopped" || !stoppedByText(view, r) {
 					take("target-role", &own.TargetRole, inner.TargetRole) // a demotion starts nothing
 				}
 				take("is-managed", &own.Managed, inner.Managed)
@@ -86,22 +87,18 @@ func (own ResourceSetting) within(outer ResourceSetting) ResourceSetting {
 	}
 }
 
-// StoppedByText reports whether a resource's own text or its template has target-role = "Stopped".
+// StoppedByText reports whether a resource's own text or its template has target-role = "Stopped", be it under a rule.
 func StoppedByText(c *policy.Config, r *policy.Resource) bool {
-	for _, set := range slices.Concat(r.Meta, tree.Expanded(r, c).Meta) { // its own word comes first
-		for _, p := range set.Pairs {
-			if p.Name == "target-role" {
-				return strings.EqualFold(p.Value, "Stopped")
-			}
-		}
-	}
-	return false
+	return stoppedByText(static.Read(c), r)
+}
+
+func stoppedByText(view *static.View, r *policy.Resource) bool {
+	return view.OwnMeta(r, "target-role").MayBe("Stopped")
 }
 
 // maySet reports whether a resource's text may give it a meta-attribute: by itself, by a
 // reference or by its template.
 func maySet(r *policy.Resource, name string) bool {
-	return r.Template != "" || slices.ContainsFunc(r.Meta, func(set policy.NVSet) bool {
-		return set.IDRef != "" || slices.ContainsFunc(set.Pairs, func(p policy.Pair) bool { return p.Name == name })
-	})
+	refers := slices.ContainsFunc(r.Meta, func(set policy.NVSet) bool { return set.IDRef != "" })
+	return r.Template != "" || refers || len(static.Written(r.Meta, name)) > 0
 }

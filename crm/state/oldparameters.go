@@ -5,6 +5,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/crm/internal/fleet/roll"
 	"github.com/holdfast-ha/holdfast/crm/internal/language/static"
+	"github.com/holdfast-ha/holdfast/crm/state/internal/tree"
 	"github.com/holdfast-ha/holdfast/internal/lists"
 	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 	"github.com/holdfast-ha/holdfast/policy"
@@ -19,13 +20,22 @@ type OldParameters struct {
 	Rejected string         `json:"rejected,omitempty"` // why the rollout failed
 }
 
-// rollingClones returns the clones that have the meta-attribute rolling-update.
-func rollingClones(c *policy.Config) (names []string) {
+// rollingClones returns the clones that have the meta-attribute rolling-update, as a log of some format reads it.
+func rollingClones(c *policy.Config, format uint64) (names []string) {
 	if c == nil {
 		return nil
 	}
-	for _, r := range c.Resources {
-		if r.Kind == policy.Clone && static.True(r.Meta, "rolling-update") {
+	view := static.Read(c)
+	for i := range c.Resources {
+		r := &c.Resources[i]
+		if r.Kind != policy.Clone {
+			continue
+		}
+		value := view.OwnMeta(r, "rolling-update").Text
+		if format < viewFormat {
+			value = tree.ValueBefore11(r.Meta, "rolling-update", static.Score)
+		}
+		if policy.IsTrue(value) {
 			names = append(names, r.ID)
 		}
 	}

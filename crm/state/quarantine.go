@@ -2,10 +2,13 @@ package state
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
+	"github.com/holdfast-ha/holdfast/crm/internal/language/static"
 	"github.com/holdfast-ha/holdfast/internal/mapkeys"
+	"github.com/holdfast-ha/holdfast/policy"
 )
 
 // A node that is fenced this often within this time is kept empty until a person
@@ -65,14 +68,17 @@ func (t *transition) keptEmpty(node string) bool {
 	if set := t.s.Settings.Nodes[node]; set.Standby || set.StandbyReboot {
 		return true
 	}
-	for _, n := range t.s.Config.Policy.Nodes {
-		for _, set := range n.Attributes {
-			for _, p := range set.Pairs {
-				if n.Name == node && p.Name == "standby" && !strings.EqualFold(p.Value, "false") && !strings.EqualFold(p.Value, "off") {
-					return true
-				}
-			}
-		}
+	nodes := t.s.Config.Policy.Nodes
+	return slices.ContainsFunc(nodes, func(n policy.Node) bool { return n.Name == node && t.configuredStandby(n) })
+}
+
+// configuredStandby reports whether the attributes of a node may put it in standby. Before viewFormat, any value
+// but "false" and "off" does so, even one that loses against another.
+func (t *transition) configuredStandby(n policy.Node) bool {
+	if t.c.Log >= viewFormat {
+		return static.Lookup(n.Attributes, "standby").May(policy.IsTrue)
 	}
-	return false
+	return slices.ContainsFunc(static.WrittenValues(n.Attributes, "standby"), func(value string) bool {
+		return !strings.EqualFold(value, "false") && !strings.EqualFold(value, "off")
+	})
 }

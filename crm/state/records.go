@@ -124,7 +124,7 @@ func (t *transition) countFailure(n *Node, name string, r policy.OpRecord) {
 }
 
 func (t *transition) startFailureIsFatal() bool {
-	return !policy.IsFalse(tree.Option(t.s.Config.Policy, "start-failure-is-fatal"))
+	return !policy.IsFalse(t.option("start-failure-is-fatal"))
 }
 
 func (t *transition) drop(n *Node, name string, which func(policy.OpRecord) bool) {

@@ -17,7 +17,7 @@ import (
 const RolloutFormat = 10
 
 func (c *SetConfig) needsRollouts() bool {
-	return len(c.Secrets) > 0 || len(rollingClones(c.Policy)) > 0 || slices.ContainsFunc(c.Files, func(f file.Spec) bool { return len(f.Reload)+len(f.Restart) > 0 })
+	return len(c.Secrets) > 0 || len(rollingClones(c.Policy, RolloutFormat)) > 0 || slices.ContainsFunc(c.Files, func(f file.Spec) bool { return len(f.Reload)+len(f.Restart) > 0 })
 }
 
 // PrimitivesOf returns the sorted primitives of some resources.
@@ -113,7 +113,7 @@ func (t *transition) prepareRollout(before *policy.Config, files []File, secrets
 	}
 	d, changed := &t.s.Deliveries, map[string]bool{}
 	d.Replaced = lists.Filter(d.Replaced, func(r ReplacedSecret) bool { return r.Version >= t.s.Config.Version-keepVersions })
-	rolling, unchanged := rollingClones(t.s.Config.Policy), map[string]bool{}
+	rolling, unchanged := rollingClones(t.s.Config.Policy, t.c.Log), map[string]bool{}
 	for _, f := range d.Files {
 		unchanged[f.Path] = slices.ContainsFunc(files, func(o File) bool { return o.Path == f.Path && o.Version == f.Version }) &&
 			!slices.ContainsFunc(f.Secrets, func(name string) bool { return secrets[name] != "" })

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/holdfast-ha/holdfast/crm/internal/language/static"
 	"github.com/holdfast-ha/holdfast/crm/state/internal/reconfig"
 	"github.com/holdfast-ha/holdfast/crm/state/internal/tree"
 	"github.com/holdfast-ha/holdfast/policy"
@@ -108,21 +109,15 @@ func timeoutCorrected(from *State, next *policy.Config) []string {
 	return slices.Sorted(maps.Keys(names))
 }
 
-// timeoutText is the timeout of an operation as it is written, with the resource or as a default.
+// timeoutText is the timeout of an operation as it is written, with the resource or else in the defaults that may apply.
 func timeoutText(r *policy.Resource, c *policy.Config, operation string) string {
-	for _, op := range tree.Expanded(r, c).Operations.List {
+	for _, op := range static.Expanded(r, c).Operations.List {
 		if text := tree.OpAttribute(op, "timeout"); op.Name == operation && text != "" {
 			return text
 		}
 	}
-	for _, set := range c.OpDefaults {
-		for _, p := range set.Pairs {
-			if p.Name == "timeout" {
-				return p.Value
-			}
-		}
-	}
-	return ""
+	defaults := static.Lookup(c.OpDefaults, "timeout")
+	return strings.Join(append(defaults.Ruled, defaults.Text), " ")
 }
 
 // unproven returns the nodes with a proven fencing whose device is changed or removed by

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/holdfast-ha/holdfast/crm/internal/language/static"
 	"github.com/holdfast-ha/holdfast/crm/state/internal/tree"
 	"github.com/holdfast-ha/holdfast/policy"
 )
@@ -186,7 +187,7 @@ func (s *State) failedUntried(apart bool) map[string]bool {
 		if u.Tied == "" || u.Apart != apart || failedOn[u.Resource] == nil || !apart && s.failedOnlyElsewhere(u, failedOn[u.Resource]) {
 			continue
 		}
-		if r := tree.FindResource(s.Config.Policy, u.Resource); !u.Lived || r == nil || tree.Meta(r, &policy.Config{}, "migration-threshold") == "" {
+		if r := tree.FindResource(s.Config.Policy, u.Resource); !u.Lived || r == nil || static.Lookup(r.Meta, "migration-threshold").Any() == "" {
 			out[u.Tied] = true
 		}
 	}
@@ -223,7 +224,7 @@ func (s *State) OnTrial() map[string]bool {
 		if u.Apart || !tied[u.Tied] {
 			continue
 		}
-		if r := tree.FindResource(s.Config.Policy, u.Tied); r != nil && tree.Meta(r, &policy.Config{}, "critical") == "" {
+		if r := tree.FindResource(s.Config.Policy, u.Tied); r != nil && static.Lookup(r.Meta, "critical").Any() == "" {
 			out[u.Resource] = true
 		}
 	}

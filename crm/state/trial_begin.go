@@ -3,6 +3,7 @@ package state
 import (
 	"slices"
 
+	"github.com/holdfast-ha/holdfast/crm/internal/language/static"
 	"github.com/holdfast-ha/holdfast/crm/state/internal/tree"
 	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 	"github.com/holdfast-ha/holdfast/policy"
@@ -32,7 +33,7 @@ func untried(last, next *policy.Config, works func(primitive string) bool) []Unt
 		added[addition{tied.ID, newTie, apart}] = true
 		tree.EachPrimitive([]policy.Resource{*tied}, func(r, _ *policy.Resource) {
 			old := olds[r.ID]
-			if changed := old != nil && !sameParams(tree.Expanded(old, last), tree.Expanded(r, next)); changed || newTie {
+			if changed := old != nil && !sameParams(static.Expanded(old, last), static.Expanded(r, next)); changed || newTie {
 				out = append(out, Untried{Resource: r.ID, Tied: tied.ID, Apart: apart, Changed: changed})
 			}
 		})
@@ -151,8 +152,8 @@ func untriedForeign(last, next *policy.Config, olds map[string]*policy.Resource)
 	}
 	var out []Untried
 	tree.EachPrimitive(next.Resources, func(r, _ *policy.Resource) {
-		if own := tree.Expanded(r, next); own.Class == "ocf" || own.Class == "lsb" {
-			if old := olds[r.ID]; old == nil || !sameParams(tree.Expanded(old, last), own) {
+		if own := static.Expanded(r, next); own.Class == "ocf" || own.Class == "lsb" {
+			if old := olds[r.ID]; old == nil || !sameParams(static.Expanded(old, last), own) {
 				out = append(out, Untried{Resource: r.ID, Changed: old != nil})
 			}
 		}

@@ -7,7 +7,9 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/holdfast-ha/holdfast/crm/internal/language/static"
 	"github.com/holdfast-ha/holdfast/crm/state/internal/reconfig"
+	"github.com/holdfast-ha/holdfast/crm/state/internal/tree"
 	"github.com/holdfast-ha/holdfast/fencing"
 	"github.com/holdfast-ha/holdfast/policy"
 )
@@ -29,11 +31,9 @@ func unfencers(c *policy.Config) []unfencer {
 		}
 		hash := sha256.New()
 		fmt.Fprintf(hash, "%q %q", r.ID, r.Type)
-		for _, set := range r.Params {
-			for _, p := range set.Pairs {
-				if protects(p.Name) {
-					fmt.Fprintf(hash, " %q=%q", p.Name, p.Value)
-				}
+		for _, p := range static.Written(r.Params) {
+			if protects(p.Name) {
+				fmt.Fprintf(hash, " %q=%q", p.Name, p.Value)
 			}
 		}
 		list = append(list, unfencer{r, hex.EncodeToString(hash.Sum(nil)[:4])})
@@ -69,19 +69,8 @@ func protects(param string) bool {
 
 // Unfences says whether a resource is a fence device that provides unfencing.
 func Unfences(r *policy.Resource) bool {
-	provides, said := saysProvides(r)
+	provides, said := tree.FirstValue(r.Meta, "provides")
 	return r.Class == "stonith" && !reconfig.Removing(r) && (provides == "unfencing" || !said && fencing.LetsIn(r.Type))
-}
-
-func saysProvides(r *policy.Resource) (value string, said bool) {
-	for _, set := range r.Meta {
-		for _, p := range set.Pairs {
-			if p.Name == "provides" && !p.NoValue {
-				return p.Value, true
-			}
-		}
-	}
-	return "", false
 }
 
 // provideUnfencing adds provides = "unfencing" to the devices whose agent is known to need
@@ -90,7 +79,7 @@ func provideUnfencing(list []policy.Resource) []policy.Resource {
 	copied := false
 	for i := range list {
 		r := &list[i]
-		if _, said := saysProvides(r); said || !Unfences(r) {
+		if _, said := tree.FirstValue(r.Meta, "provides"); said || !Unfences(r) {
 			continue
 		}
 		if !copied {

@@ -69,10 +69,8 @@ func frontsOf(c *policy.Config, databases []string) (fronts []string) {
 	addresses := map[string]bool{}
 	state.EachResource(c, func(r *policy.Resource) {
 		addresses[d.Top(r.ID)] = addresses[d.Top(r.ID)] || (trait.Address | trait.Balancer).Of(r)
-		for _, set := range r.Params {
-			if trait.Balancer.Of(r) && slices.ContainsFunc(set.Pairs, func(p policy.Pair) bool { return p.Name == "servers" && own[d.Top(p.Value)] }) {
-				d.Mark(dependents, r.ID)
-			}
+		if trait.Balancer.Of(r) && static.Lookup(r.Params, "servers").May(func(name string) bool { return own[d.Top(name)] }) {
+			d.Mark(dependents, r.ID)
 		}
 	})
 	for _, top := range c.Resources {

@@ -190,20 +190,14 @@ func (e *Exposure) leftAlone(c *policy.Config, plan *policy.Plan, places []polic
 		return ""
 	}
 	name := places[i].Resource
-	switch r := state.FindResource(c, name); {
-	case inMaintenance(c.Options, "maintenance-mode"):
+	view := static.Read(c)
+	switch r := view.Resource(name); {
+	case view.Option("maintenance-mode").May(policy.IsTrue):
 		return "the cluster is in maintenance: 'crm maintenance off'"
-	case r != nil && inMaintenance(r.Meta, "maintenance"):
+	case r != nil && view.Meta(r, "maintenance").May(policy.IsTrue):
 		return fmt.Sprintf("%s is in maintenance: 'crm resource maintenance %s off'", name, name)
 	}
 	return fmt.Sprintf("%s is not managed: 'crm resource manage %s'", name, name)
-}
-
-// inMaintenance says whether an option or a meta-attribute is set to true anywhere.
-func inMaintenance(sets []policy.NVSet, name string) bool {
-	return slices.ContainsFunc(sets, func(set policy.NVSet) bool {
-		return slices.ContainsFunc(set.Pairs, func(p policy.Pair) bool { return p.Name == name && strings.EqualFold(p.Value, "true") })
-	})
 }
 
 // allAre returns the first online node if so holds for all online nodes, and "" otherwise.

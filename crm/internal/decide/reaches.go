@@ -137,5 +137,5 @@ func (p *placer) unreached(node string, addresses []string) string {
 }
 
 func promotable(r *policy.Resource) bool {
-	return r.Kind == policy.Clone && static.True(r.Meta, "promotable")
+	return r.Kind == policy.Clone && static.Lookup(r.Meta, "promotable").May(policy.IsTrue)
 }

@@ -44,11 +44,10 @@ func (r *Relations) Of(s *state.State, instance string) string {
 // measured are the resources with a utilization.
 func measured(list []policy.Resource) []string {
 	var names []string
-	for i := range list {
-		if len(list[i].Utilization) > 0 {
-			names = append(names, list[i].ID)
+	for r := range static.All(list) {
+		if len(r.Utilization) > 0 {
+			names = append(names, r.ID)
 		}
-		names = append(names, measured(list[i].Children)...)
 	}
 	return names
 }

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/holdfast-ha/holdfast/crm/config"
+	"github.com/holdfast-ha/holdfast/crm/internal/language/static"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/policy"
 )
@@ -54,12 +55,8 @@ func primitives(c *policy.Config) (all []policy.Resource) {
 // parameter is a resource's parameter under the first of several names that it has.
 func parameter(r policy.Resource, names ...string) string {
 	for _, name := range names {
-		for _, set := range r.Params {
-			for _, p := range set.Pairs {
-				if p.Name == name {
-					return p.Value
-				}
-			}
+		if value := static.Lookup(r.Params, name); value.Mentioned() {
+			return value.Any()
 		}
 	}
 	return ""

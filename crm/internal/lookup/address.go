@@ -4,6 +4,7 @@ import (
 	"net/netip"
 	"strings"
 
+	"github.com/holdfast-ha/holdfast/crm/internal/language/static"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -16,21 +17,11 @@ func AddressParam(agentType string) string { return addressParams[agentType] }
 // Address is the address in a parameter, without the length of its prefix. It is "" if the value is
 // anything else, such as the name of a secret, or if a rule chooses it.
 func Address(sets []policy.NVSet, param string) string {
-	found := ""
-	for _, set := range sets {
-		for _, p := range set.Pairs {
-			if param == "" || p.Name != param {
-				continue
-			}
-			text, _, _ := strings.Cut(p.Value, "/")
-			address, err := netip.ParseAddr(text)
-			if err != nil || len(set.Rules) > 0 {
-				return ""
-			}
-			if found == "" {
-				found = address.WithZone("").String()
-			}
-		}
+	value := static.Lookup(sets, param)
+	text, _, _ := strings.Cut(value.Text, "/")
+	address, err := netip.ParseAddr(text)
+	if err != nil || param == "" || value.Varies() {
+		return ""
 	}
-	return found
+	return address.WithZone("").String()
 }

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/holdfast-ha/holdfast/crm/internal/language/static"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/policy"
 )
@@ -30,26 +31,13 @@ func FenceDevices(st *state.State) map[string]bool {
 
 // Relatives are a resource and what it is a member of, the outer ones first.
 func Relatives(c *policy.Config, r *policy.Resource) []*policy.Resource {
-	var out []*policy.Resource
-	var walk func([]policy.Resource)
-	walk = func(list []policy.Resource) {
-		for i := range list {
-			if other := &list[i]; state.Descendants(other)[r.ID] {
-				out = append(out, other)
-				walk(other.Children)
-			}
-		}
-	}
-	walk(c.Resources)
-	return out
+	return static.Read(c).Path(r.ID)
 }
 
 // CloneOf is the clone that a resource is, or is part of, or "".
 func CloneOf(c *policy.Config, name string) string {
-	for i := range c.Resources {
-		if top := &c.Resources[i]; top.Kind == policy.Clone && state.Descendants(top)[name] {
-			return top.ID
-		}
+	if top := static.Read(c).Top(name); top != nil && top.Kind == policy.Clone {
+		return top.ID
 	}
 	return ""
 }
@@ -69,43 +57,24 @@ func FollowersOfRole(c *policy.Config, primitive string) map[string]bool {
 	return followers
 }
 
-func Notifies(clone *policy.Resource) bool {
-	return clone != nil && slices.ContainsFunc(clone.Meta, func(set policy.NVSet) bool {
-		return slices.ContainsFunc(set.Pairs, func(p policy.Pair) bool { return p.Name == "notify" && policy.IsTrue(p.Value) })
-	})
+// Notifies reports whether the instances of the clone around a resource may be notified of each other's changes.
+func Notifies(c *policy.Config, name string) bool {
+	view := static.Read(c)
+	top := view.Top(name)
+	return top != nil && top.Kind == policy.Clone && view.Meta(top, "notify").May(policy.IsTrue)
 }
 
 // Promotable says whether a resource is, or is part of, what has instances that lead.
 func Promotable(c *policy.Config, name string) bool {
-	return slices.ContainsFunc(c.Resources, func(top policy.Resource) bool {
-		leads := top.Kind == policy.Bundle || top.Kind == policy.Clone && policy.IsTrue(Meta(&top, "promotable"))
-		return leads && state.Descendants(&top)[name]
-	})
-}
-
-// Meta is a meta-attribute as it stands in the configuration's text, or "".
-func Meta(r *policy.Resource, name string) string {
-	for _, set := range r.Meta {
-		for _, p := range set.Pairs {
-			if p.Name == name {
-				return p.Value
-			}
-		}
-	}
-	return ""
+	view := static.Read(c)
+	top := view.Top(name)
+	return view.Promotable(top) || top != nil && top.Kind == policy.Bundle
 }
 
 // Colocated says whether a mandatory colocation ties two resources, or their groups, to each other.
 func Colocated(c *policy.Config, a, b string) bool {
-	of := func(name string) map[string]bool {
-		for i := range c.Resources {
-			if all := state.Descendants(&c.Resources[i]); all[name] {
-				return all
-			}
-		}
-		return nil
-	}
-	first, second := of(a), of(b)
+	view := static.Read(c)
+	first, second := state.Descendants(view.Top(a)), state.Descendants(view.Top(b))
 	return slices.ContainsFunc(c.Constraints, func(k policy.Constraint) bool {
 		x := k.Colocation
 		return x != nil && x.Score == "INFINITY" && (first[x.Resource] && second[x.With] || first[x.With] && second[x.Resource])

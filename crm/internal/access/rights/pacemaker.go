@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/holdfast-ha/holdfast/crm/internal/language/static"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -126,13 +127,8 @@ func written(path string, c *policy.Config) (g Grant) {
 
 // kindOf is the name of a resource's element, or "" if there is no such resource.
 func kindOf(name string, list []policy.Resource) string {
-	for _, r := range list {
-		if r.ID == name {
-			return string(r.Kind)
-		}
-		if kind := kindOf(name, r.Children); kind != "" {
-			return kind
-		}
+	if r := static.Find(list, name); r != nil {
+		return string(r.Kind)
 	}
 	return ""
 }

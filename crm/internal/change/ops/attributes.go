@@ -8,11 +8,11 @@ import (
 
 	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
 	"github.com/holdfast-ha/holdfast/crm/internal/change/guard"
+	"github.com/holdfast-ha/holdfast/crm/internal/language/static"
 	"github.com/holdfast-ha/holdfast/crm/internal/node/backend"
 	"github.com/holdfast-ha/holdfast/crm/internal/service/drbd"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/internal/plain"
-	"github.com/holdfast-ha/holdfast/policy"
 )
 
 // Attribute finds the value of an attribute. With latest that may be one whose delay is not over.
@@ -152,11 +152,11 @@ func attribute(st *state.State, a apitypes.Attribute) *string {
 		return &value
 	}
 	if a.Node == "" {
-		return pair(st.Config.Policy.Options, a.Name)
+		return configuredValue(static.Read(st.Config.Policy).Option(a.Name))
 	}
 	for _, n := range st.Config.Policy.Nodes {
 		if n.Name == a.Node && a.Lasting {
-			return pair(n.Attributes, a.Name)
+			return configuredValue(static.Lookup(n.Attributes, a.Name))
 		}
 	}
 	return nil
@@ -169,7 +169,7 @@ func utilization(st *state.State, a apitypes.Attribute) *string {
 			return &value
 		}
 		if r := state.FindResource(st.Config.Policy, a.Resource); r != nil {
-			return pair(r.Utilization, a.Name)
+			return configuredValue(static.Lookup(r.Utilization, a.Name))
 		}
 		return nil
 	}
@@ -180,21 +180,18 @@ func utilization(st *state.State, a apitypes.Attribute) *string {
 	}
 	for _, n := range st.Config.Policy.Nodes {
 		if n.Name == a.Node {
-			return pair(n.Utilization, a.Name)
+			return configuredValue(static.Lookup(n.Utilization, a.Name))
 		}
 	}
 	return nil
 }
 
-func pair(sets []policy.NVSet, name string) *string {
-	for _, set := range sets {
-		for _, p := range set.Pairs {
-			if p.Name == name {
-				return &p.Value
-			}
-		}
+// configuredValue returns nil for a name that the configuration does not mention.
+func configuredValue(value static.Answer) *string {
+	if !value.Mentioned() {
+		return nil
 	}
-	return nil
+	return new(value.Any())
 }
 
 // maxSum bounds a sum as INFINITY bounds a score.

@@ -9,6 +9,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/config"
 	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
 	"github.com/holdfast-ha/holdfast/crm/internal/finding"
+	"github.com/holdfast-ha/holdfast/crm/internal/language/static"
 	"github.com/holdfast-ha/holdfast/crm/internal/lookup"
 	"github.com/holdfast-ha/holdfast/crm/internal/node/backend"
 	"github.com/holdfast-ha/holdfast/crm/internal/observe/explain"
@@ -87,12 +88,10 @@ func (s *Service) StoppedLast(origins []string) []string {
 func (s *Service) Holders(address netip.Addr) []string {
 	var names []string
 	state.EachResource(s.Backend.State().Config.Policy, func(r *policy.Resource) {
-		for _, set := range r.Params {
-			for _, p := range set.Pairs {
-				text, _, _ := strings.Cut(p.Value, "/")
-				if a, err := netip.ParseAddr(text); err == nil && a == address && p.Name == lookup.AddressParam(r.Type) {
-					names = append(names, r.ID)
-				}
+		for _, value := range static.WrittenValues(r.Params, lookup.AddressParam(r.Type)) {
+			text, _, _ := strings.Cut(value, "/")
+			if a, err := netip.ParseAddr(text); err == nil && a == address {
+				names = append(names, r.ID)
 			}
 		}
 	})

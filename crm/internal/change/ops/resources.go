@@ -10,6 +10,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
 	"github.com/holdfast-ha/holdfast/crm/internal/change/guard"
+	"github.com/holdfast-ha/holdfast/crm/internal/language/static"
 	"github.com/holdfast-ha/holdfast/crm/internal/lookup"
 	"github.com/holdfast-ha/holdfast/crm/internal/node/backend"
 	"github.com/holdfast-ha/holdfast/crm/internal/observe/health"
@@ -87,8 +88,8 @@ func OfResource(verb guard.Verbs, name string, req apitypes.ResourceRequest, tex
 
 // Override is the setting that gives a resource's meta-attribute a value. It is empty if the configuration says nothing else.
 func Override(c *policy.Config, r *policy.Resource, name, value string, agrees func(string) bool) *string {
-	for _, set := range metaAround(c, r) {
-		if slices.ContainsFunc(set.Pairs, func(p policy.Pair) bool { return p.Name == name && !agrees(p.Value) }) {
+	for _, written := range static.WrittenValues(metaAround(c, r), name) {
+		if !agrees(written) {
 			return &value
 		}
 	}
@@ -100,10 +101,7 @@ func Override(c *policy.Config, r *policy.Resource, name, value string, agrees f
 func metaAround(c *policy.Config, r *policy.Resource) []policy.NVSet {
 	sets := slices.Clone(c.ResourceDefaults)
 	for _, related := range lookup.Relatives(c, r) {
-		sets = append(sets, related.Meta...)
-		if i := slices.IndexFunc(c.Templates, func(t policy.Resource) bool { return t.ID == related.Template }); i >= 0 {
-			sets = append(sets, c.Templates[i].Meta...)
-		}
+		sets = append(sets, static.Expanded(related, c).Meta...)
 	}
 	return sets
 }

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/holdfast-ha/holdfast/agents"
+	"github.com/holdfast-ha/holdfast/crm/internal/language/static"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -82,22 +83,15 @@ func (m Machine) byVip(names, params map[string]string, judged func(judge, map[s
 // AddressesIn are the addresses among the parameters of a configuration's resources.
 func AddressesIn(c *policy.Config) map[string]bool {
 	out := map[string]bool{}
-	var walk func([]policy.Resource)
-	walk = func(list []policy.Resource) {
-		for _, r := range list {
-			for _, set := range r.Params {
-				for _, p := range set.Pairs {
-					if ip, ok := AddressIn(p.Value); ok {
-						out[ip] = true
-					}
-				}
-			}
-			walk(r.Children)
-		}
+	if c == nil {
+		return out
 	}
-	if c != nil {
-		walk(c.Resources)
-		walk(c.Templates)
+	for r := range static.All(c.Resources, c.Templates) {
+		for _, value := range static.WrittenValues(r.Params) {
+			if ip, ok := AddressIn(value); ok {
+				out[ip] = true
+			}
+		}
 	}
 	return out
 }

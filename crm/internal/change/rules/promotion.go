@@ -91,7 +91,7 @@ var FollowerUnmanaged = guard.Rule{
 				case !p.Unmanaged || !lookup.Active(p):
 				case followers[name] && p.Node == from[0]:
 					c.Report(name, p.Node, "%s is unmanaged or in maintenance, and would stay on %s while %s is promoted on %s", name, p.Node, m.Resource, to[0])
-				case name == m.Resource && lookup.Notifies(state.FindResource(config, lookup.CloneOf(config, name))) && !db.KeepsRecord(state.FindResource(config, name)):
+				case name == m.Resource && lookup.Notifies(config, name) && !db.KeepsRecord(state.FindResource(config, name)):
 					c.Report(name, p.Node, "%s is in maintenance on %s, and would not be notified of the promotion on %s: it may keep replicating from %s until it restarts", name, p.Node, to[0], from[0])
 				}
 			}

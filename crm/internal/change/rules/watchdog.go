@@ -10,6 +10,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/fencejob"
 	"github.com/holdfast-ha/holdfast/crm/internal/change/guard"
 	"github.com/holdfast-ha/holdfast/crm/internal/finding"
+	"github.com/holdfast-ha/holdfast/crm/internal/language/static"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/fencing"
 	"github.com/holdfast-ha/holdfast/fencing/builtin/watchdogonly"
@@ -81,18 +82,13 @@ func disksAtRisk(s *state.State) (disks []string) {
 	}) {
 		return nil
 	}
-	values := policy.NewEvaluator(s.Config.Policy)
+	view := static.Read(s.Config.Policy)
 	state.EachResource(s.Config.Policy, func(r *policy.Resource) {
-		agent := r.Type
-		for _, t := range s.Config.Policy.Templates {
-			if t.ID == r.Template {
-				agent = t.Type
-			}
-		}
+		agent := static.Agent(r, s.Config.Policy).Type
 		if !slices.Contains([]string{"filesystem", "Filesystem", "LVM", "LVM-activate", "Raid1", "mdraid", "ZFS"}, agent) {
 			return
 		}
-		if params, _ := values.Primitive(r); !strings.HasPrefix(params["device"], "/dev/drbd") {
+		if view.Param(r, "device").May(func(device string) bool { return !strings.HasPrefix(device, "/dev/drbd") }) {
 			disks = append(disks, r.ID)
 		}
 	})

@@ -19,6 +19,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/daemon"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/console"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/exit"
+	"github.com/holdfast-ha/holdfast/crm/internal/language/static"
 	"github.com/holdfast-ha/holdfast/crm/internal/migrate/importer"
 	"github.com/holdfast-ha/holdfast/crm/internal/migrate/importer/crontab"
 	"github.com/holdfast-ha/holdfast/crm/internal/migrate/importer/keepalived"
@@ -225,8 +226,10 @@ func exportXML(a *console.App, d *config.Decoded, doc *cib.Document) error {
 	if err := doc.ExportWithStatus(&out); err != nil {
 		return exit.Errorf(exit.Data, "%w", err)
 	}
-	for _, r := range foreign(slices.Concat(d.Policy.Templates, d.Policy.Resources)) {
-		a.Note("%s: the agent %s is built into Holdfast: Pacemaker cannot run it", r.ID, r.Type)
+	for r := range static.All(d.Policy.Templates, d.Policy.Resources) {
+		if r.Class == "holdfast" {
+			a.Note("%s: the agent %s is built into Holdfast: Pacemaker cannot run it", r.ID, r.Type)
+		}
 	}
 	for _, j := range d.Jobs {
 		a.Note("%s: omitted, because Pacemaker does not support jobs", j.Name)
@@ -237,16 +240,4 @@ func exportXML(a *console.App, d *config.Decoded, doc *cib.Document) error {
 		}
 	}
 	return a.PrintAsIs("%s", out.Bytes())
-}
-
-// foreign are the primitives whose agents exist in Holdfast only.
-func foreign(resources []policy.Resource) []policy.Resource {
-	var out []policy.Resource
-	for _, r := range resources {
-		if r.Class == "holdfast" {
-			out = append(out, r)
-		}
-		out = append(out, foreign(r.Children)...)
-	}
-	return out
 }

@@ -8,17 +8,16 @@ import (
 	"strings"
 	"time"
 
-	"github.com/holdfast-ha/holdfast/agents"
 	"github.com/holdfast-ha/holdfast/crm/api"
 	"github.com/holdfast-ha/holdfast/crm/config"
 	"github.com/holdfast-ha/holdfast/crm/daemon"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/configure"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/console"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/exit"
+	"github.com/holdfast-ha/holdfast/crm/internal/language/static"
 	"github.com/holdfast-ha/holdfast/crm/internal/observe/history"
 	"github.com/holdfast-ha/holdfast/crm/internal/observe/mask"
 	"github.com/holdfast-ha/holdfast/internal/plain"
-	"github.com/holdfast-ha/holdfast/policy"
 )
 
 // collector gathers the files of a report. A part that fails is noted, and the rest goes on.
@@ -123,17 +122,13 @@ func (c *collector) configurations(ctx context.Context, hidden []string) error {
 // secretParameters are those that the agents in use declare secret, whatever their names.
 func (c *collector) secretParameters(ctx context.Context, versions []*api.Configuration) (names []string) {
 	used := map[string]bool{}
-	var walk func([]policy.Resource)
-	walk = func(list []policy.Resource) {
-		for _, r := range list {
-			if walk(r.Children); r.Type != "" {
-				used[agents.Spec{Class: r.Class, Provider: r.Provider, Type: r.Type}.String()] = true
-			}
-		}
-	}
 	for _, v := range versions {
 		if d := decodeQuietly(v); d != nil && d.Policy != nil {
-			walk(slices.Concat(d.Policy.Resources, d.Policy.Templates))
+			for r := range static.All(d.Policy.Resources, d.Policy.Templates) {
+				if r.Type != "" {
+					used[static.Agent(r, d.Policy).String()] = true
+				}
+			}
 		}
 	}
 	for agent := range used {

@@ -13,6 +13,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/console"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/exit"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/submit"
+	"github.com/holdfast-ha/holdfast/crm/internal/language/static"
 	"github.com/holdfast-ha/holdfast/crm/internal/migrate/importer/model"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/policy"
@@ -102,9 +103,7 @@ func forgetMaintenanceOption(ctx context.Context, a *console.App) (bool, error) 
 	if err != nil {
 		return false, err
 	}
-	written := slices.ContainsFunc(st.Config.Policy.Options, func(set policy.NVSet) bool {
-		return slices.ContainsFunc(set.Pairs, func(p policy.Pair) bool { return p.Name == configure.MaintenanceOption })
-	})
+	written := len(static.Written(st.Config.Policy.Options, configure.MaintenanceOption)) > 0
 	if !written && a.Draft == nil {
 		return false, nil
 	}

@@ -13,8 +13,10 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/configure"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/console"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/exit"
+	"github.com/holdfast-ha/holdfast/crm/internal/language/static"
 	"github.com/holdfast-ha/holdfast/crm/internal/migrate/importer/model"
 	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/internal/lists"
 	"github.com/holdfast-ha/holdfast/internal/plain"
 	"github.com/holdfast-ha/holdfast/internal/secretive"
 	"github.com/holdfast-ha/holdfast/policy"
@@ -75,13 +77,7 @@ func completeVerb(first console.Completer, third func(cmd *cobra.Command, object
 }
 
 func pairNames(sets []policy.NVSet) []string {
-	var names []string
-	for _, s := range sets {
-		for _, p := range s.Pairs {
-			names = append(names, p.Name)
-		}
-	}
-	return names
+	return lists.Map(static.Written(sets), func(p policy.Pair) string { return p.Name })
 }
 
 // editValue sets or removes a value in one kind of set of an object. If the object

@@ -1,6 +1,7 @@
 package try
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strconv"
@@ -8,6 +9,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/exit"
+	"github.com/holdfast-ha/holdfast/crm/internal/language/static"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/policy"
 )
@@ -204,13 +206,8 @@ func findPrimitive(c *policy.Config, name string) *policy.Resource {
 func (g *imagining) record(s *policy.NodeState, rsc *policy.Resource, name string, rec policy.OpRecord) {
 	i := slices.IndexFunc(s.History, func(h policy.ResourceHistory) bool { return h.ID == name })
 	if i < 0 {
-		class, provider, typ := rsc.Class, rsc.Provider, rsc.Type
-		for _, t := range g.in.Config.Templates {
-			if t.ID == rsc.Template {
-				class, provider, typ = t.Class, t.Provider, t.Type
-			}
-		}
-		s.History = append(s.History, policy.ResourceHistory{ID: name, Class: class, Provider: provider, Type: typ})
+		agent := static.Agent(rsc, g.in.Config)
+		s.History = append(s.History, policy.ResourceHistory{ID: name, Class: agent.Class, Provider: agent.Provider, Type: agent.Type})
 		i = len(s.History) - 1
 	}
 	h := &s.History[i]
@@ -254,30 +251,19 @@ func (g *imagining) record(s *policy.NodeState, rsc *policy.Resource, name strin
 // failed start unless start-failure-is-fatal is false, count as infinity.
 func (g *imagining) countFailure(s *policy.NodeState, name string, rec *policy.OpRecord) {
 	suffix := fmt.Sprintf("-%s#%s_%d", name, rec.Operation, rec.IntervalMS)
-	count := "1"
-	for _, set := range s.Attributes {
-		for _, p := range set.Pairs {
-			if p.Name == "fail-count"+suffix {
-				count = p.Value
-				if n, err := strconv.Atoi(p.Value); err == nil {
-					count = strconv.Itoa(n + 1)
-				}
-			}
-		}
+	count := cmp.Or(static.Lookup(s.Attributes, "fail-count"+suffix).Text, "0")
+	if n, err := strconv.Atoi(count); err == nil {
+		count = strconv.Itoa(n + 1)
 	}
-	fatal := !slices.Contains([]string{"false", "off", "no", "n", "0"}, strings.ToLower(state.Option(g.in.Config, "start-failure-is-fatal")))
+	fatal := !policy.IsFalse(state.Option(g.in.Config, "start-failure-is-fatal"))
 	if rec.Operation == policy.TaskStop || rec.Operation == policy.TaskStart && fatal {
 		count = "INFINITY"
 	}
 	if len(s.Attributes) == 0 {
 		s.Attributes = []policy.NVSet{{ID: "status-" + s.ID}}
 	}
-	set := &s.Attributes[0]
-	for _, p := range []policy.Pair{
-		{Name: "fail-count" + suffix, Value: count},
-		{Name: "last-failure" + suffix, Value: strconv.FormatInt(g.in.Now.Unix(), 10)},
-	} {
-		set.Pairs = slices.DeleteFunc(set.Pairs, func(old policy.Pair) bool { return old.Name == p.Name })
-		set.Pairs = append(set.Pairs, p)
-	}
+	s.Attributes = static.Without(s.Attributes, "fail-count"+suffix, "last-failure"+suffix)
+	s.Attributes[0].Pairs = append(s.Attributes[0].Pairs,
+		policy.Pair{Name: "fail-count" + suffix, Value: count},
+		policy.Pair{Name: "last-failure" + suffix, Value: strconv.FormatInt(g.in.Now.Unix(), 10)})
 }

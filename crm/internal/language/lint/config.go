@@ -14,7 +14,8 @@ import (
 // config is a configuration with the indexes that several lints need.
 type config struct {
 	Input
-	old *config // the one in force, or nil; that one's old is itself
+	view *static.View
+	old  *config // the one in force, or nil; that one's old is itself
 
 	primitives []*primitive                            // those that run on nodes: no fence devices, nothing in a bundle
 	byID       map[string]*primitive                   //
@@ -46,19 +47,12 @@ func newConfig(in Input) *config {
 }
 
 func index(in Input) *config {
-	c := &config{Input: in, byID: map[string]*primitive{}, tops: in.Config.Tops()}
-	templates := map[string]policy.Resource{}
-	for _, t := range in.Config.Templates {
-		templates[t.ID] = t
-	}
+	c := &config{Input: in, view: static.Read(in.Config), byID: map[string]*primitive{}, tops: in.Config.Tops()}
 	for i := range in.Config.Resources {
 		top := &in.Config.Resources[i]
-		most, _ := static.Value(top.Meta, "clone-max")
+		most := c.view.Meta(top, "clone-max").Text
 		for _, r := range static.Primitives(*top) {
-			p := &primitive{Resource: r, top: top, own: r.Params, cloned: top.Kind == policy.Clone && most != "1"}
-			if t, ok := templates[r.Template]; ok {
-				p.Class, p.Provider, p.Type, p.Params = t.Class, t.Provider, t.Type, slices.Concat(t.Params, r.Params)
-			}
+			p := &primitive{Resource: *static.Expanded(&r, in.Config), top: top, own: r.Params, cloned: top.Kind == policy.Clone && most != "1"}
 			if p.Class != static.FenceClass && top.Kind != policy.Bundle {
 				p.readParams()
 				c.primitives, c.byID[p.ID] = append(c.primitives, p), p
@@ -104,18 +98,6 @@ func (p *primitive) warn(format string, args ...any) finding.Finding {
 // warnAt makes a warning about a parameter.
 func (p *primitive) warnAt(param, format string, args ...any) finding.Finding {
 	return warn(p.at(param), format, args...).About(p.ID, "")
-}
-
-// pairs are all pairs of these names, those behind rules included.
-func pairs(sets []policy.NVSet, names ...string) (out []policy.Pair) {
-	for _, set := range sets {
-		for _, p := range set.Pairs {
-			if slices.Contains(names, p.Name) {
-				out = append(out, p)
-			}
-		}
-	}
-	return out
 }
 
 func (c *config) locations() (out []*policy.Location) {

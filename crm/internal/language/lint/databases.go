@@ -6,7 +6,6 @@ import (
 	"strings"
 
 	"github.com/holdfast-ha/holdfast/crm/internal/finding"
-	"github.com/holdfast-ha/holdfast/crm/internal/language/static"
 	"github.com/holdfast-ha/holdfast/internal/trait"
 	"github.com/holdfast-ha/holdfast/policy"
 )
@@ -60,12 +59,12 @@ func primaries(c *config) (out finding.List) {
 			continue
 		}
 		why := ""
-		if !static.True(p.top.Meta, "promotable") {
+		if !c.view.Promotable(p.top) {
 			why = fmt.Sprintf("%q is never promoted, so clients cannot write to it: add promotable {}", p.ID)
 		}
 		for _, name := range []string{"promoted-max", "master-max"} {
-			if most, set := static.Value(p.top.Meta, name); set && most != "1" {
-				why = fmt.Sprintf("%s = %s: the database %q must have exactly one primary", name, most, p.ID)
+			if most := c.view.Meta(p.top, name); most.Given && most.Text != "1" {
+				why = fmt.Sprintf("%s = %s: the database %q must have exactly one primary", name, most.Text, p.ID)
 			}
 		}
 		if why != "" {
@@ -79,7 +78,7 @@ func primaries(c *config) (out finding.List) {
 func promotableOCF(agent, hazard string, code finding.Code) func(*config) finding.List {
 	return func(c *config) (out finding.List) {
 		for _, p := range c.primitives {
-			if p.Type == agent && p.Provider == "heartbeat" && static.True(p.top.Meta, "promotable") {
+			if p.Type == agent && p.Provider == "heartbeat" && c.view.Promotable(p.top) {
 				out = append(out, p.warn("%s uses %s, which %s; to switch agents, see 'crm explain %s'", p.ID, p.spec(), hazard, code))
 			}
 		}
@@ -105,7 +104,7 @@ func writeAddresses(c *config) (out finding.List) {
 		}
 	}
 	for _, pair := range follows {
-		if address, clone := pair[0], pair[1]; address != nil && clone != nil && static.True(clone.Meta, "promotable") && !followed[clone] && hasAddress(address) {
+		if address, clone := pair[0], pair[1]; address != nil && clone != nil && c.view.Promotable(clone) && !followed[clone] && hasAddress(address) {
 			followed[clone] = true // once is enough
 			out = append(out, warnOf(address, "%q may run on a node with a read-only replica of %q; to keep the address with the primary, write with = [%[2]s.Promoted]", address.ID, clone.ID))
 		}

@@ -21,8 +21,8 @@ var fencingOptions = []string{"fencing-enabled", "stonith-enabled"}
 // FencingOff reports whether a configuration switches fencing off.
 func FencingOff(c *policy.Config) bool {
 	for _, name := range fencingOptions {
-		if v, ok := static.Value(c.Options, name); ok {
-			return policy.IsFalse(v)
+		if option := static.Read(c).Option(name); option.Given {
+			return policy.IsFalse(option.Text)
 		}
 	}
 	return false
@@ -44,14 +44,14 @@ func device(r policy.Resource) fencing.Device {
 
 // fenced reports whether anything can fence a lost node.
 func (c *config) fenced() bool {
-	return !FencingOff(c.Config) && (len(c.fences()) > 0 || static.True(c.Config.Options, "have-watchdog"))
+	return !FencingOff(c.Config) && (len(c.fences()) > 0 || c.view.Option("have-watchdog").True())
 }
 
 func fencingDisabled(c *config) (out finding.List) {
 	if !FencingOff(c.Config) {
 		return nil
 	}
-	for _, p := range pairs(c.Config.Options, fencingOptions...) {
+	for _, p := range static.Written(c.Config.Options, fencingOptions...) {
 		out = append(out, warn(p.Pos, "a lost node is not fenced: its resources start elsewhere while possibly still running on that node, which can corrupt data; use only for testing"))
 	}
 	return out
@@ -78,7 +78,7 @@ func majorityIgnored(c *config) (out finding.List) {
 	if FencingOff(c.Config) {
 		harm = ", and without fencing the other nodes also start these resources, so two copies write to the same data"
 	}
-	for _, p := range pairs(c.Config.Options, "no-quorum-policy") {
+	for _, p := range static.Written(c.Config.Options, "no-quorum-policy") {
 		if strings.EqualFold(p.Value, "ignore") {
 			out = append(out, warn(p.Pos, "a node that loses quorum keeps running its resources%s", harm))
 		}

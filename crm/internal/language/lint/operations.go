@@ -20,7 +20,7 @@ import (
 
 // monitorOf is the first monitor of a primitive, or an operation that refers to one elsewhere.
 func (c *config) monitorOf(p *primitive) (op policy.Op, found bool) {
-	for _, op := range static.Ops(c.Config, p.Resource) {
+	for _, op := range p.Operations.List {
 		if op.Name == "monitor" || op.IDRef != "" {
 			return op, true
 		}
@@ -116,21 +116,19 @@ func hopelessTimeouts(c *config) (out finding.List) {
 // defaultTimeoutOf is the line of the default that an operation's timeout comes from, if it has none of its own.
 func (c *config) defaultTimeoutOf(p *primitive, name string) (at policy.Pos, found bool) {
 	isTimeout := func(a policy.Pair) bool { return a.Name == "timeout" }
-	for _, op := range static.Ops(c.Config, p.Resource) {
+	for _, op := range p.Operations.List {
 		if op.Name == name && slices.ContainsFunc(op.Attributes, isTimeout) {
 			return at, false
 		}
 	}
-	for _, set := range c.Config.OpDefaults {
-		if i := slices.IndexFunc(set.Pairs, isTimeout); i >= 0 {
-			return set.Pairs[i].Pos, true
-		}
+	if defaults := static.Written(c.Config.OpDefaults, "timeout"); len(defaults) > 0 {
+		return defaults[0].Pos, true
 	}
 	return at, false
 }
 
 func hopelessFencing(c *config) (out finding.List) {
-	for _, p := range pairs(c.Config.Options, "stonith-timeout", "fencing-timeout") {
+	for _, p := range static.Written(c.Config.Options, "stonith-timeout", "fencing-timeout") {
 		if have, err := fencing.ParseDuration(p.Value); err == nil && hopeless(have) {
 			f := warn(p.Pos, "no fence device can reliably respond within %s: fencing would fail, and no service would fail over", static.Spell(have))
 			out = append(out, raiseIf(c.old != nil, f, p.Name, p.Value))

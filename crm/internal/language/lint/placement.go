@@ -11,24 +11,16 @@ import (
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
-// stickiness is that of the first of these sets that has one, or "".
-func stickiness(sets ...[]policy.NVSet) string {
-	for _, s := range sets {
-		if v, ok := static.Value(s, "resource-stickiness"); ok {
-			return v
-		}
-	}
-	return ""
-}
+const stickiness = "resource-stickiness"
 
 // groupStickiness finds groups that move although they need not. A group's own 0 says that this is meant.
 func groupStickiness(c *config) (out finding.List) {
 	for i := range c.Config.Resources {
 		g := groupIn(&c.Config.Resources[i])
-		if g == nil || stickiness(g.Meta) == "0" {
+		if g == nil || c.view.OwnMeta(g, stickiness).Text == "0" {
 			continue
 		}
-		if v := stickiness(g.Meta, c.Config.ResourceDefaults); v == "" || v == "0" {
+		if v := c.view.Meta(g, stickiness).Text; v == "" || v == "0" {
 			out = append(out, warnOf(g, `the group %q moves back as soon as its old node returns, and is down during the move; write defaults "resource" { resource-stickiness = 100 }`, g.ID))
 		} else if positive, negative := strings.CutPrefix(v, "-"); negative {
 			out = append(out, warnOf(g, "with resource-stickiness = %s the group %q moves to another node whenever possible, and is down during each move; write %s", v, g.ID, positive))
@@ -73,7 +65,7 @@ func tornApart(c *config) (out finding.List) {
 		r := &c.Config.Resources[i]
 		single[r.ID] = r.Kind == policy.Primitive
 		g := groupIn(r)
-		if g == nil || policy.IsFalse(static.Flat(g.Meta)["collocated"]) {
+		if g == nil || policy.IsFalse(c.view.Meta(g, "collocated").Text) {
 			continue
 		}
 		for _, member := range append(slices.Clip(g.Children), *g) {
@@ -163,7 +155,7 @@ func unorderedAddresses(c *config) (out finding.List) {
 	for _, k := range c.colocations() {
 		follower, clone := c.tops[k.Resource], c.tops[k.With]
 		if cmp.Or(k.Score, static.Infinity) == static.Infinity && follower != nil && clone != nil &&
-			clone.Kind == policy.Clone && !ordered[clone] && !static.True(clone.Meta, "promotable") && hasAddress(follower) {
+			clone.Kind == policy.Clone && !ordered[clone] && !c.view.Promotable(clone) && hasAddress(follower) {
 			out = append(out, warnOf(follower, "%q runs with %q but is not ordered after it, so clients can reach a node where the service is not running; add after = [%[2]s]", follower.ID, k.With))
 		}
 	}

@@ -60,8 +60,8 @@ func addedStickiness(c *config) (out finding.List) {
 		if static.Score(cmp.Or(k.Score, static.Infinity)) <= 0 || primary == nil || follower == nil || primary == follower || primary.Kind == policy.Clone {
 			continue
 		}
-		critical, _ := static.Value(follower.Meta, "critical")
-		own, added := stickiness(primary.Meta), stickiness(follower.Meta, c.Config.ResourceDefaults)
+		critical := c.view.Meta(follower, "critical").Text
+		own, added := c.view.OwnMeta(primary, stickiness).Text, c.view.Meta(follower, stickiness).Text
 		if !policy.IsTrue(cmp.Or(k.Influence, critical, "true")) || own != "0" || static.Score(added) <= 0 {
 			continue
 		}
@@ -85,7 +85,7 @@ func outweighedScripts(c *config) (out finding.List) {
 		}
 		held, lead := 0, c.leadOf(top)
 		for _, r := range static.Primitives(*top) {
-			held += static.Score(stickiness(r.Meta, top.Meta, c.Config.ResourceDefaults))
+			held += static.Score(c.view.Meta(&r, stickiness).Text)
 		}
 		outweighed := func(r policy.Rule) bool { return static.Score(r.Score) > 0 && static.Score(r.Score) <= held+lead }
 		if i := slices.IndexFunc(l.Rules, outweighed); held > 0 && i >= 0 {

@@ -20,7 +20,7 @@ func unsupported(c *config) (out finding.List) {
 		out = append(out, raise(finding.Refuse, warn(at, `guest nodes and connection resources are not supported: write node %q { kind = "remote" }, and join with --observer`, name), "node", name))
 	}
 	guests := func(meta []policy.NVSet) {
-		for _, p := range pairs(meta, "remote-node") {
+		for _, p := range static.Written(meta, "remote-node") {
 			remote(p.Value, p.Pos)
 		}
 	}
@@ -92,11 +92,11 @@ func optionsWithoutEffect(c *config) (out finding.List) {
 		}
 	}
 	for _, idle := range idleOptions {
-		for _, p := range pairs(c.Config.Options, idle.names...) {
+		for _, p := range static.Written(c.Config.Options, idle.names...) {
 			out = append(out, warn(p.Pos, "%s has no effect: %s", p.Name, idle.instead))
 		}
 	}
-	for _, p := range pairs(c.Config.Options, "no-quorum-policy") {
+	for _, p := range static.Written(c.Config.Options, "no-quorum-policy") {
 		if strings.EqualFold(p.Value, "fence") || strings.EqualFold(p.Value, "suicide") {
 			out = append(out, warn(p.Pos, `no-quorum-policy = %q behaves like "stop": a node without quorum stops its resources, and the majority fences it`, p.Value))
 		}

@@ -16,17 +16,12 @@ type Sets struct {
 // colocations that keep resources apart.
 func Related(c *policy.Config, positive bool) Sets {
 	s := Sets{map[string]string{}, map[string][]string{}}
-	var walk func(r *policy.Resource, top string)
-	walk = func(r *policy.Resource, top string) {
-		if s.join(top, r.ID); r.Template != "" {
-			s.tags[r.Template] = append(s.tags[r.Template], r.ID)
-		}
-		for i := range r.Children {
-			walk(&r.Children[i], top)
-		}
-	}
 	for i := range c.Resources {
-		walk(&c.Resources[i], c.Resources[i].ID)
+		for r := range Parts(&c.Resources[i]) {
+			if s.join(c.Resources[i].ID, r.ID); r.Template != "" {
+				s.tags[r.Template] = append(s.tags[r.Template], r.ID)
+			}
+		}
 	}
 	for _, tag := range c.Tags {
 		s.tags[tag.ID] = tag.Members

@@ -14,44 +14,33 @@ func IsVIP(r policy.Resource) bool { return r.Class == "holdfast" && r.Type == "
 // HoldsData reports whether a resource contains a file system, a volume, a database or a promoted role.
 func HoldsData(r policy.Resource) bool {
 	return (trait.Mount | trait.Volume | trait.Database | trait.ForeignDatabase).Of(&r) ||
-		r.Kind == policy.Clone && True(r.Meta, "promotable") || slices.ContainsFunc(r.Children, HoldsData)
+		r.Kind == policy.Clone && Lookup(r.Meta, "promotable").May(policy.IsTrue) || slices.ContainsFunc(r.Children, HoldsData)
 }
 
 // requiresOnly reports whether a resource holds no data, and each of its primitives has one of the given values of
-// the meta-attribute requires. outer is the inherited value. A value under a rule never qualifies.
-func requiresOnly(c *policy.Config, r policy.Resource, outer string, values ...string) bool {
-	if i := slices.IndexFunc(c.Templates, func(t policy.Resource) bool { return t.ID == r.Template }); i >= 0 {
-		t := c.Templates[i]
-		r.Class, r.Type, r.Meta = t.Class, t.Type, slices.Concat(t.Meta, r.Meta)
-	}
-	value := requires(r.Meta, outer)
-	if r.Kind == policy.Primitive && !slices.Contains(values, value) || r.Class == FenceClass || r.Kind == policy.Bundle {
-		return false
-	}
-	return !slices.ContainsFunc(r.Children, func(child policy.Resource) bool { return !requiresOnly(c, child, value, values...) }) && !HoldsData(r)
-}
-
-func requires(sets []policy.NVSet, outer string) string {
-	for _, s := range sets {
-		if s.IDRef != "" || len(s.Rules) > 0 && slices.ContainsFunc(s.Pairs, func(p policy.Pair) bool { return p.Name == "requires" }) {
-			return ""
+// the meta-attribute requires. A value that a rule can change never qualifies.
+func (v *View) requiresOnly(top *policy.Resource, values ...string) bool {
+	for r := range Parts(top) {
+		if a := v.Meta(r, "requires"); r.Kind == policy.Primitive && (a.Varies() || !a.MayBe(values...)) {
+			return false
+		}
+		if r = Expanded(r, v.config); r.Class == FenceClass || r.Kind == policy.Bundle || HoldsData(*r) || v.Promotable(r) {
+			return false
 		}
 	}
-	if value, own := Value(sets, "requires"); own {
-		return strings.ToLower(value)
-	}
-	return outer
+	return true
 }
 
 // FencingUnneeded reports whether a configuration has resources, none of which waits for fencing, and has neither a
 // fence device nor the option fencing-enabled. Such a cluster does not try to fence a lost node.
 func FencingUnneeded(c *policy.Config) bool {
-	common := requires(c.ResourceDefaults, "")
-	if len(c.Resources) == 0 || slices.ContainsFunc(c.Resources, func(r policy.Resource) bool { return !requiresOnly(c, r, common, "nothing", "quorum") }) {
-		return false
+	view := Read(c)
+	for i := range c.Resources {
+		if !view.requiresOnly(&c.Resources[i], "nothing", "quorum") {
+			return false
+		}
 	}
-	options := Flat(c.Options)
-	return options["fencing-enabled"]+options["stonith-enabled"] == ""
+	return len(c.Resources) > 0 && view.Option("fencing-enabled").Text+view.Option("stonith-enabled").Text == ""
 }
 
 // Standalone returns the top-level resources that a node runs by itself while it has no quorum.
@@ -59,8 +48,8 @@ func FencingUnneeded(c *policy.Config) bool {
 // Invariant: such a resource, and everything tied to it, has requires = "nothing", holds no data and needs no ticket.
 // It either runs on every node, or is tied to an address, for which the network can choose one node.
 func Standalone(c *policy.Config) []policy.Resource {
-	common := requires(c.ResourceDefaults, "")
-	declared := func(r policy.Resource) bool { return requiresOnly(c, r, common, "nothing") }
+	view := Read(c)
+	declared := func(r policy.Resource) bool { return view.requiresOnly(&r, "nothing") }
 	if !slices.ContainsFunc(c.Resources, declared) {
 		return nil
 	}

@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"math"
 	"net/netip"
-	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -32,49 +31,6 @@ func ACLSwitches(c *policy.Config) (on, other []policy.Pair) {
 	return on, other
 }
 
-// Flat merges sets without rules into one map; nil when there is nothing.
-func Flat(sets []policy.NVSet) map[string]string {
-	var out map[string]string
-	for _, s := range sets {
-		for _, p := range s.Pairs {
-			v, ok := Value(sets, p.Name)
-			if !ok {
-				continue
-			}
-			if out == nil {
-				out = map[string]string{}
-			}
-			out[p.Name] = v
-		}
-	}
-	return out
-}
-
-// Value finds a pair in sets without rules, the way the engine would: by
-// score, and the last set first.
-func Value(sets []policy.NVSet, name string) (string, bool) {
-	ordered := slices.Clone(sets)
-	slices.Reverse(ordered)
-	slices.SortStableFunc(ordered, func(a, b policy.NVSet) int { return Score(b.Score) - Score(a.Score) })
-	for _, s := range ordered {
-		if len(s.Rules) > 0 {
-			continue
-		}
-		for _, p := range s.Pairs {
-			if p.Name == name && !p.NoValue {
-				return p.Value, true
-			}
-		}
-	}
-	return "", false
-}
-
-// True reports whether [Value] is a word for true.
-func True(sets []policy.NVSet, name string) bool {
-	v, _ := Value(sets, name)
-	return policy.IsTrue(v)
-}
-
 // IsScore says whether a text is a whole number, an infinity or a health colour.
 func IsScore(s string) bool {
 	switch s {
@@ -89,6 +45,8 @@ func IsScore(s string) bool {
 func Score(s string) int {
 	const million = 1000000
 	switch s {
+	case "":
+		return 0
 	case Infinity, "+" + Infinity:
 		return million
 	case "-" + Infinity:
@@ -173,33 +131,11 @@ func parseISODuration(s string) (time.Duration, error) {
 	return total, nil
 }
 
-// InheritedMeta is a meta attribute of each resource: its own, or that of its template, of what it is in, or the default.
+// InheritedMeta returns the [View.Meta] of each resource while no rule holds.
 func InheritedMeta(c *policy.Config, name string) map[string]string {
-	values, templates := map[string]string{}, map[string][]policy.NVSet{}
-	for _, t := range c.Templates {
-		templates[t.ID] = t.Meta
+	view, values := Read(c), map[string]string{}
+	for r := range All(c.Resources) {
+		values[r.ID] = view.Meta(r, name).Text
 	}
-	var walk func(list []policy.Resource, outer string)
-	walk = func(list []policy.Resource, outer string) {
-		for _, r := range list {
-			v, own := Value(slices.Concat(templates[r.Template], r.Meta), name)
-			if !own {
-				v = outer
-			}
-			values[r.ID] = v
-			walk(r.Children, v)
-		}
-	}
-	common, _ := Value(c.ResourceDefaults, name)
-	walk(c.Resources, common)
 	return values
-}
-
-// Override returns sets in which a name has one value, whatever scores and rules it had.
-func Override(sets []policy.NVSet, name, value string) []policy.NVSet {
-	sets = slices.Clone(sets)
-	for i := range sets {
-		sets[i].Pairs = slices.DeleteFunc(slices.Clone(sets[i].Pairs), func(p policy.Pair) bool { return p.Name == name })
-	}
-	return append(sets, policy.NVSet{ID: "override-" + name, Pairs: []policy.Pair{{Name: name, Value: value}}})
 }

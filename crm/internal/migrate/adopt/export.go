@@ -14,6 +14,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/cib"
 	"github.com/holdfast-ha/holdfast/crm/config"
 	"github.com/holdfast-ha/holdfast/crm/internal/access/secretref"
+	"github.com/holdfast-ha/holdfast/crm/internal/language/static"
 	"github.com/holdfast-ha/holdfast/crm/internal/migrate/importer/model"
 	"github.com/holdfast-ha/holdfast/crm/internal/service/drbd"
 	"github.com/holdfast-ha/holdfast/crm/internal/service/reach"
@@ -82,9 +83,7 @@ func (s *Survey) surveyExport(st *state.State, d *config.Decoded, old *snapshot)
 		s.remark(need.Top.ID, "Pacemaker ignores the 'reaches' setting: add a clone of ocf:pacemaker:ping and a location constraint instead")
 	}
 	for _, r := range allResources(d.Policy) {
-		for _, set := range r.Params {
-			s.plainValues(r.ID, set.Pairs)
-		}
+		s.plainValues(r.ID, static.Written(r.Params))
 	}
 	for _, f := range d.Files {
 		s.remark(f.Name, "Pacemaker does not manage files: the file stays on the nodes unchanged")

@@ -14,6 +14,7 @@ import (
 	"strings"
 	"syscall"
 
+	"github.com/holdfast-ha/holdfast/crm/internal/language/static"
 	"github.com/holdfast-ha/holdfast/crm/internal/migrate/importer/model"
 	"github.com/holdfast-ha/holdfast/internal/durable"
 	"github.com/holdfast-ha/holdfast/internal/lists"
@@ -184,14 +185,7 @@ func (a *Adoption) restoreDelays(ctx context.Context, rec *record, c *policy.Con
 	}
 }
 
-// parameter is the first value that a resource has for a parameter without a rule.
+// parameter is the value that a resource has for a parameter without a rule.
 func parameter(r *policy.Resource, name, fallback string) string {
-	for _, set := range r.Params {
-		for _, p := range set.Pairs {
-			if p.Name == name && p.Value != "" && len(set.Rules) == 0 {
-				return p.Value
-			}
-		}
-	}
-	return fallback
+	return cmp.Or(static.Lookup(r.Params, name).Text, fallback)
 }

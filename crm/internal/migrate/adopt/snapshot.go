@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/holdfast-ha/holdfast/crm/cib"
+	"github.com/holdfast-ha/holdfast/crm/internal/language/static"
 	"github.com/holdfast-ha/holdfast/crm/internal/migrate/importer/model"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/policy"
@@ -51,12 +52,8 @@ func (s *snapshot) option(name string) string { return state.Option(s.Config, na
 
 // inMaintenance requires every maintenance-mode to be true, and one of them to have no rule.
 func (s *snapshot) inMaintenance() bool {
-	for _, set := range s.Config.Options {
-		if slices.ContainsFunc(set.Pairs, func(p policy.Pair) bool { return p.Name == maintenanceOption && !policy.IsTrue(p.Value) }) {
-			return false
-		}
-	}
-	return policy.IsTrue(s.option(maintenanceOption))
+	notTrue := func(value string) bool { return !policy.IsTrue(value) }
+	return !slices.ContainsFunc(static.WrittenValues(s.Config.Options, maintenanceOption), notTrue) && policy.IsTrue(s.option(maintenanceOption))
 }
 
 var maintenancePair = model.Pattern(`<nvpair\s[^>]*name="maintenance-mode"[^>]*/>`)
@@ -110,11 +107,9 @@ func (s *snapshot) busy() error {
 // attributes are the until-reboot attributes of a node that outlive its manager.
 func (s *snapshot) attributes(node string) map[string]string {
 	out := map[string]string{}
-	for _, set := range s.nodeState(node).Attributes {
-		for _, p := range set.Pairs {
-			if !managersOwn(p.Name) {
-				out[p.Name] = p.Value
-			}
+	for _, p := range static.Written(s.nodeState(node).Attributes) {
+		if !managersOwn(p.Name) {
+			out[p.Name] = p.Value
 		}
 	}
 	return out

@@ -10,6 +10,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/agents"
 	"github.com/holdfast-ha/holdfast/crm/config"
+	"github.com/holdfast-ha/holdfast/crm/internal/language/static"
 	"github.com/holdfast-ha/holdfast/crm/internal/migrate/importer"
 	conf "github.com/holdfast-ha/holdfast/crm/internal/migrate/importer/corosync"
 	"github.com/holdfast-ha/holdfast/crm/internal/migrate/importer/model"
@@ -60,11 +61,9 @@ func (s *Survey) surveyResource(r *policy.Resource) {
 	if slices.Contains(needCorosync, strings.TrimSuffix(r.Type, ".service")) || fstype == "gfs2" || fstype == "ocfs2" {
 		s.refuse("%s needs Corosync and its lock manager (DLM), which Holdfast does not provide", r.ID)
 	}
-	for _, set := range r.Params {
-		for _, p := range set.Pairs {
-			if p.Value == hiddenValue {
-				s.refuse("%s: Holdfast cannot read the value of %s: run 'cibsecret unstash %[1]s %[2]s' first", r.ID, p.Name)
-			}
+	for _, p := range static.Written(r.Params) {
+		if p.Value == hiddenValue {
+			s.refuse("%s: Holdfast cannot read the value of %s: run 'cibsecret unstash %[1]s %[2]s' first", r.ID, p.Name)
 		}
 	}
 }
@@ -130,11 +129,9 @@ func (s *Survey) surveyStatus(old *snapshot) {
 		s.refuse("%v: wait for it with 'crm_resource --wait'", err)
 	}
 	for _, n := range old.Status.Nodes {
-		for _, set := range n.Attributes {
-			for _, p := range set.Pairs {
-				if strings.HasPrefix(p.Name, "fail-count-") && p.Value != "0" {
-					s.remark(n.Name, p.Name+" = "+p.Value+" is not carried over")
-				}
+		for _, p := range static.Written(n.Attributes) {
+			if strings.HasPrefix(p.Name, "fail-count-") && p.Value != "0" {
+				s.remark(n.Name, p.Name+" = "+p.Value+" is not carried over")
 			}
 		}
 	}

@@ -8,6 +8,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/crm/cib"
 	"github.com/holdfast-ha/holdfast/crm/config"
+	"github.com/holdfast-ha/holdfast/crm/internal/language/static"
 	"github.com/holdfast-ha/holdfast/crm/internal/migrate/importer"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/policy"
@@ -103,15 +104,5 @@ func primitives(c *policy.Config) []*policy.Resource {
 }
 
 func allResources(c *policy.Config) []*policy.Resource {
-	var out []*policy.Resource
-	var walk func([]policy.Resource)
-	walk = func(list []policy.Resource) {
-		for i := range list {
-			out = append(out, &list[i])
-			walk(list[i].Children)
-		}
-	}
-	walk(c.Templates)
-	walk(c.Resources)
-	return out
+	return slices.Collect(static.All(c.Templates, c.Resources))
 }

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/holdfast-ha/holdfast/crm/config/hclformat"
+	"github.com/holdfast-ha/holdfast/crm/internal/language/static"
 	"github.com/holdfast-ha/holdfast/crm/internal/migrate/importer/model"
 	"github.com/holdfast-ha/holdfast/policy"
 )
@@ -50,10 +51,8 @@ func remarkMisplaced(c *model.Cluster, r *model.Resource) {
 
 // eachPair visits pairs with the usual spelling of their names.
 func eachPair(sets []policy.NVSet, visit func(name string, p policy.Pair)) {
-	for _, s := range sets {
-		for _, p := range s.Pairs {
-			visit(strings.ToLower(strings.ReplaceAll(p.Name, "_", "-")), p)
-		}
+	for _, p := range static.Written(sets) {
+		visit(strings.ToLower(strings.ReplaceAll(p.Name, "_", "-")), p)
 	}
 }
 

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/holdfast-ha/holdfast/crm/config"
+	"github.com/holdfast-ha/holdfast/crm/internal/language/static"
 	"github.com/holdfast-ha/holdfast/crm/internal/migrate/importer/model"
 	"github.com/holdfast-ha/holdfast/crm/internal/migrate/importer/script"
 	"github.com/holdfast-ha/holdfast/policy"
@@ -86,16 +87,13 @@ func onlyInParameters(r *Result, open []openVariable) error {
 // parameters of its own agents, and those of a fence device that begin with pcmk_.
 func parameterValues(resources []policy.Resource) string {
 	var values strings.Builder
-	for _, r := range resources {
-		values.WriteString(parameterValues(r.Children))
+	for r := range static.All(resources) {
 		if r.Class != "ocf" && !strings.HasPrefix(r.Type, "fence_") {
 			continue
 		}
-		for _, set := range r.Params {
-			for _, p := range set.Pairs {
-				if !strings.HasPrefix(p.Name, "pcmk_") {
-					values.WriteString(p.Value + "\n")
-				}
+		for _, p := range static.Written(r.Params) {
+			if !strings.HasPrefix(p.Name, "pcmk_") {
+				values.WriteString(p.Value + "\n")
 			}
 		}
 	}

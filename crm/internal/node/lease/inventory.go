@@ -1,14 +1,13 @@
 package lease
 
 import (
-	"cmp"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/holdfast-ha/holdfast/crm/executor"
 	"github.com/holdfast-ha/holdfast/crm/fencejob"
 	"github.com/holdfast-ha/holdfast/crm/internal/decide"
+	"github.com/holdfast-ha/holdfast/crm/internal/language/static"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/policy"
 )
@@ -28,33 +27,21 @@ type inventory struct {
 func (v *inventory) of(s *state.State) *inventory {
 	if c := s.Config.Policy; c != v.config {
 		v.config, v.protected, v.migrates = c, map[string]bool{}, false
-		v.classify(policy.NewEvaluator(c), &policy.Resource{Meta: c.ResourceDefaults, Children: c.Resources}, "", "")
+		view := static.Read(c)
+		for r := range static.All(c.Resources) {
+			if r.Kind == policy.Primitive {
+				v.classify(view, r)
+			}
+		}
 	}
 	return v
 }
 
-func (v *inventory) classify(values policy.Evaluator, r *policy.Resource, requires, migrates string) {
-	_, meta := values.Primitive(r)
-	requires, migrates = cmp.Or(meta["requires"], requires), cmp.Or(meta["allow-migrate"], migrates)
-	if dependsOnRule(r, "requires") {
-		requires = "fencing"
-	}
-	if dependsOnRule(r, "allow-migrate") {
-		migrates = "true"
-	}
-	if r.Kind == policy.Primitive {
-		v.protected[r.ID] = r.Class != "stonith" && !strings.EqualFold(requires, "nothing") && !strings.EqualFold(requires, "quorum")
-		v.migrates = v.migrates || v.protected[r.ID] && policy.IsTrue(migrates)
-	}
-	for i := range r.Children {
-		v.classify(values, &r.Children[i], requires, migrates)
-	}
-}
-
-func dependsOnRule(r *policy.Resource, attribute string) bool {
-	return slices.ContainsFunc(r.Meta, func(set policy.NVSet) bool {
-		return len(set.Rules) > 0 && slices.ContainsFunc(set.Pairs, func(p policy.Pair) bool { return p.Name == attribute })
-	})
+// classify counts a primitive as protected unless it needs no fencing whichever rules hold.
+func (v *inventory) classify(view *static.View, r *policy.Resource) {
+	requires := view.Meta(r, "requires")
+	v.protected[r.ID] = r.Class != "stonith" && (requires.Varies() || !requires.MayBe("nothing", "quorum"))
+	v.migrates = v.migrates || v.protected[r.ID] && view.Meta(r, "allow-migrate").May(policy.IsTrue)
 }
 
 // protects judges a resource that is no longer configured by its order, which may be nil.

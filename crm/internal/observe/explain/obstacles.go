@@ -9,6 +9,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/advice"
 	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
 	"github.com/holdfast-ha/holdfast/crm/internal/decide"
+	"github.com/holdfast-ha/holdfast/crm/internal/language/static"
 	"github.com/holdfast-ha/holdfast/crm/internal/lookup"
 	"github.com/holdfast-ha/holdfast/crm/internal/observe/health"
 	"github.com/holdfast-ha/holdfast/crm/state"
@@ -61,10 +62,10 @@ func heldByText(st *state.State, settings map[string]state.ResourceSetting, list
 		r := &list[i]
 		set := settings[r.ID]
 		if lookup.Touches(st.Config.Policy, r.ID, parts) {
-			if policy.IsTrue(lookup.Meta(r, "maintenance")) && set.Maintenance == "" {
+			if policy.IsTrue(static.Lookup(r.Meta, "maintenance").Any()) && set.Maintenance == "" {
 				out = append(out, fmt.Sprintf("the configuration keeps %s in maintenance: 'crm configure unset %s.meta.maintenance' ends it", r.ID, r.ID))
 			}
-			if text := lookup.Meta(r, "is-managed"); text != "" && !policy.IsTrue(text) && set.Managed == "" {
+			if text := static.Lookup(r.Meta, "is-managed").Any(); text != "" && !policy.IsTrue(text) && set.Managed == "" {
 				out = append(out, fmt.Sprintf("%s is configured as unmanaged: 'crm resource manage %s' overrides this", r.ID, r.ID))
 			}
 		}

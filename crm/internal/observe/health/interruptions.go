@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/crm/internal/finding"
+	"github.com/holdfast-ha/holdfast/crm/internal/language/static"
 	"github.com/holdfast-ha/holdfast/crm/internal/lookup"
 	"github.com/holdfast-ha/holdfast/crm/internal/observe/health/report"
 	"github.com/holdfast-ha/holdfast/crm/state"
@@ -27,7 +28,7 @@ func stoppedByHand(b *report.Builder) {
 		if m.ID != "target-role-"+m.Object || role != string(policy.RoleStopped) && role != string(policy.RoleUnpromoted) {
 			continue
 		}
-		if r := state.FindResource(b.State.Config.Policy, m.Object); r != nil && !strings.EqualFold(lookup.Meta(r, "target-role"), role) {
+		if r := state.FindResource(b.State.Config.Policy, m.Object); r != nil && !strings.EqualFold(static.Lookup(r.Meta, "target-role").Any(), role) {
 			b.Warn(StoppedByHand, "%s", m.Text).About(m.Object, "").WithSince(m.At).WithFix(m.Undo)
 		}
 	}

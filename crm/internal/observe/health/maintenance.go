@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
+	"github.com/holdfast-ha/holdfast/crm/internal/language/static"
 	"github.com/holdfast-ha/holdfast/crm/internal/lookup"
 	"github.com/holdfast-ha/holdfast/crm/internal/observe/health/report"
 	"github.com/holdfast-ha/holdfast/crm/state"
@@ -24,7 +25,7 @@ func maintenance(b *report.Builder) {
 func resourcesInMaintenance(b *report.Builder, list []policy.Resource) {
 	for i := range list {
 		switch r := &list[i]; {
-		case !policy.IsTrue(lookup.Meta(r, "maintenance")):
+		case !policy.IsTrue(static.Lookup(r.Meta, "maintenance").Any()):
 			resourcesInMaintenance(b, r.Children)
 		case anyActive(b, r):
 			b.Warn(ResourceMaintenance, "%s is in maintenance, and not monitored", r.ID).About(r.ID, "").WithFix("crm resource maintenance " + r.ID + " off")

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
+	"github.com/holdfast-ha/holdfast/crm/internal/language/static"
 	"github.com/holdfast-ha/holdfast/crm/internal/lookup"
 	"github.com/holdfast-ha/holdfast/crm/internal/observe/health/report"
 	"github.com/holdfast-ha/holdfast/crm/internal/service/lb"
@@ -140,7 +141,7 @@ func resourceSetting(b *report.Builder, name string, set state.ResourceSetting) 
 func undo(b *report.Builder, name, meta string, against bool, command string) string {
 	if r := state.FindResource(b.State.Config.Policy, name); against && r != nil {
 		for _, other := range slices.Concat([]*policy.Resource{r}, lookup.Relatives(b.State.Config.Policy, r)) {
-			if text := lookup.Meta(other, meta); text != "" && (other == r || !policy.IsTrue(text) && text != "Started") {
+			if text := static.Lookup(other.Meta, meta).Any(); text != "" && (other == r || !policy.IsTrue(text) && text != "Started") {
 				return "crm configure unset " + other.ID + ".meta." + meta
 			}
 		}

@@ -120,16 +120,11 @@ func resource(b *report.Builder, c *policy.Resource, configured map[string]bool)
 	configured[c.ID] = true
 	r := apitypes.Resource{ID: c.ID, Kind: c.Kind, Description: c.Description, Role: policy.RoleStopped}
 	if c.Kind == policy.Primitive {
-		class, provider, typ := c.Class, c.Provider, c.Type
-		params := c.Params
-		if t := template(b.Config, c.Template); t != nil {
-			class, provider, typ = t.Class, t.Provider, t.Type
-			params = slices.Concat(params, t.Params)
-		}
-		r.Agent = render.Agent(class, provider, typ)
-		r.Address = lookup.Address(params, lookup.AddressParam(typ))
-		if trait.Balancer.Has(class, typ) {
-			r.Address = lookup.Address(params, "address")
+		whole := static.Expanded(c, b.Config)
+		r.Agent = render.Agent(whole.Class, whole.Provider, whole.Type)
+		r.Address = lookup.Address(whole.Params, lookup.AddressParam(whole.Type))
+		if trait.Balancer.Of(whole) {
+			r.Address = lookup.Address(whole.Params, "address")
 		}
 		r.StandsBy, r.AwaitsTicket = b.Decision.StandsBy(c.ID), b.AwaitsTicket[c.ID]
 		for _, p := range b.Placed[c.ID] {
@@ -158,15 +153,6 @@ func resource(b *report.Builder, c *policy.Resource, configured map[string]bool)
 		}
 	}
 	return r
-}
-
-func template(c *policy.Config, id string) *policy.Resource {
-	for i := range c.Templates {
-		if id != "" && c.Templates[i].ID == id {
-			return &c.Templates[i]
-		}
-	}
-	return nil
 }
 
 // Shape is the configuration without parameters, which may be secret, and

@@ -1,8 +1,6 @@
 package drbd
 
 import (
-	"slices"
-
 	"github.com/holdfast-ha/holdfast/crm/internal/language/static"
 	"github.com/holdfast-ha/holdfast/internal/trait"
 	"github.com/holdfast-ha/holdfast/policy"
@@ -17,21 +15,15 @@ type Volume struct {
 
 // Volumes lists the volumes of a configuration.
 func Volumes(c *policy.Config) (all []Volume) {
-	var visit func(clone string, list []policy.Resource)
-	visit = func(clone string, list []policy.Resource) {
-		for _, r := range list {
-			if i := slices.IndexFunc(c.Templates, func(t policy.Resource) bool { return t.ID == r.Template }); i >= 0 {
-				r.Class, r.Type, r.Params = c.Templates[i].Class, c.Templates[i].Type, slices.Concat(r.Params, c.Templates[i].Params)
-			}
-			if trait.Mirror.Has(r.Class, r.Type) {
-				all = append(all, Volume{Name: NameOf(r.Params), Primitive: r.ID, Clone: clone})
-			}
-			visit(clone, r.Children)
-		}
-	}
 	for i := range c.Resources {
-		if top := &c.Resources[i]; top.Kind == policy.Clone {
-			visit(top.ID, top.Children)
+		top := &c.Resources[i]
+		if top.Kind != policy.Clone {
+			continue
+		}
+		for r := range static.Parts(top) {
+			if r = static.Expanded(r, c); trait.Mirror.Of(r) {
+				all = append(all, Volume{Name: NameOf(r.Params), Primitive: r.ID, Clone: top.ID})
+			}
 		}
 	}
 	return all

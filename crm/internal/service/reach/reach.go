@@ -11,6 +11,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/holdfast-ha/holdfast/crm/internal/language/static"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -47,29 +48,22 @@ type Need struct {
 }
 
 // Needs lists the resources that have addresses to reach. A default counts for those that say nothing themselves,
-// but not for fence devices. c may be nil.
+// but not for fence devices. Rules are ignored, since all nodes must be judged by the same addresses. c may be nil.
 func Needs(c *policy.Config) (out []Need) {
 	if c == nil {
 		return nil
 	}
-	templates, common := map[string][]string{}, values(c.ResourceDefaults)
-	for _, t := range c.Templates {
-		templates[t.ID] = values(t.Meta)
-	}
-	var written func(r *policy.Resource) []string
-	written = func(r *policy.Resource) []string {
-		texts := values(r.Meta)
-		if texts == nil {
-			texts = slices.Clone(templates[r.Template])
-		}
-		for i := range r.Children {
-			texts = append(texts, written(&r.Children[i])...)
-		}
-		return texts
-	}
+	common := static.WrittenValues(c.ResourceDefaults, Meta)
 	for i := range c.Resources {
 		need := Need{Top: &c.Resources[i]}
-		texts := written(need.Top)
+		var texts []string
+		for r := range static.Parts(need.Top) {
+			own := static.WrittenValues(r.Meta, Meta)
+			if own == nil {
+				own = static.WrittenValues(static.Expanded(r, c).Meta, Meta)
+			}
+			texts = append(texts, own...)
+		}
 		if texts == nil && need.Top.Class != "stonith" {
 			texts = common
 		}
@@ -79,18 +73,6 @@ func Needs(c *policy.Config) (out []Need) {
 		}
 		if slices.Sort(need.Addresses); need.Addresses != nil {
 			out = append(out, Need{need.Top, slices.Compact(need.Addresses)})
-		}
-	}
-	return out
-}
-
-// values ignores the rules of a set, since all nodes must be judged by the same addresses.
-func values(sets []policy.NVSet) (out []string) {
-	for _, set := range sets {
-		for _, p := range set.Pairs {
-			if p.Name == Meta {
-				out = append(out, p.Value)
-			}
 		}
 	}
 	return out

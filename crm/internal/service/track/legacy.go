@@ -13,6 +13,7 @@ import (
 	"mvdan.cc/sh/v3/syntax"
 
 	"github.com/holdfast-ha/holdfast/agents"
+	"github.com/holdfast-ha/holdfast/crm/internal/language/static"
 	"github.com/holdfast-ha/holdfast/internal/check"
 	"github.com/holdfast-ha/holdfast/internal/program"
 	"github.com/holdfast-ha/holdfast/policy"
@@ -65,7 +66,7 @@ func secondsIn(text string) float64 {
 // and so does a loop that a person has written after that model. The manual's test of the network leaves its result.
 func DeletesAttribute(r *policy.Resource) bool {
 	_, tracked := Of(r)
-	return tracked || SetsAttribute(r) && slices.ContainsFunc(values(r, "command"), func(command string) bool { return strings.Contains(command, "--delete") })
+	return tracked || SetsAttribute(r) && slices.ContainsFunc(static.WrittenValues(r.Params, "command"), func(command string) bool { return strings.Contains(command, "--delete") })
 }
 
 // IsLoop reports whether the script is in the old form. What that tests is only a guess.

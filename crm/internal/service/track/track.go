@@ -7,7 +7,6 @@
 package track
 
 import (
-	"maps"
 	"slices"
 	"strconv"
 	"strings"
@@ -15,6 +14,7 @@ import (
 	"unicode"
 
 	"github.com/holdfast-ha/holdfast/agents"
+	"github.com/holdfast-ha/holdfast/crm/internal/language/static"
 	"github.com/holdfast-ha/holdfast/internal/check"
 	"github.com/holdfast-ha/holdfast/policy"
 )
@@ -52,17 +52,12 @@ func Of(r *policy.Resource) (Script, bool) {
 	if !SetsAttribute(r) {
 		return Script{}, false
 	}
-	params, own := map[string]string{}, map[string]string{}
-	for _, set := range slices.Backward(r.Params) { // the first set wins
-		for _, p := range set.Pairs {
-			if len(set.Rules) == 0 {
-				params[p.Name] = p.Value
-			} else {
-				own[p.Name] = p.Value
-			}
+	own := map[string]string{}
+	for name, value := range static.Answers(r.Params) {
+		if value.Mentioned() { // a parameter that only some nodes have is better than none
+			own[name] = value.Any()
 		}
 	}
-	maps.Copy(own, params) // a parameter that only some nodes have is better than none
 	s, ok := Read(r.ID, agents.Spec{Class: r.Class, Provider: r.Provider, Type: r.Type}, own)
 	if s.loop != nil {
 		s.Reports = hasCheck(r)
@@ -104,7 +99,7 @@ func (s Script) Trial() string {
 
 // TestsResource reports whether the script tests a primitive: it names that, its unit, or its port.
 func (s Script) TestsResource(r *policy.Resource) bool {
-	names := append(values(r, "unit"), r.ID)
+	names := append(static.WrittenValues(r.Params, "unit"), r.ID)
 	if r.Class == "systemd" || r.Class == "lsb" || r.Class == "service" {
 		names = append(names, r.Type)
 	}
@@ -132,18 +127,6 @@ func ListensOn(r *policy.Resource, port int) bool {
 			return true
 		}
 	}
-	text := strings.Join(append(values(r, "port", "ready"), r.Type), " ")
+	text := strings.Join(append(static.WrittenValues(r.Params, "port", "ready"), r.Type), " ")
 	return slices.Contains(strings.FieldsFunc(text, func(r rune) bool { return !unicode.IsDigit(r) }), strconv.Itoa(port))
-}
-
-// values are those that some parameters have on any node.
-func values(r *policy.Resource, names ...string) (out []string) {
-	for _, set := range r.Params {
-		for _, p := range set.Pairs {
-			if slices.Contains(names, p.Name) {
-				out = append(out, p.Value)
-			}
-		}
-	}
-	return out
 }

@@ -52,24 +52,22 @@ func NewTable(s *state.State, links map[string][]string) *Table {
 		}
 	}
 	in, own := serving(s), map[string][]Endpoint{}
-	var walk func(r, group *policy.Resource, promotable bool)
-	walk = func(r, group *policy.Resource, promotable bool) {
-		if r.Kind == policy.Group {
-			group = r
-		}
-		promotable = promotable || r.Kind == policy.Clone && static.True(r.Meta, "promotable")
-		all, promoted, unpromoted := in.endpoints(r, group, links)
-		if own[r.ID] = all; promotable {
-			t.add(primary+r.ID, promoted)
-			t.add(replica+r.ID, unpromoted)
-		}
-		for i := range r.Children {
-			walk(&r.Children[i], group, promotable)
-		}
-	}
+	view := static.Read(s.Config.Policy)
 	for i := range s.Config.Policy.Resources {
-		if r := &s.Config.Policy.Resources[i]; r.Class != static.FenceClass {
-			walk(r, nil, false)
+		top := &s.Config.Policy.Resources[i]
+		if top.Class == static.FenceClass {
+			continue
+		}
+		var group *policy.Resource // a top-level resource contains at most one
+		for r := range static.Parts(top) {
+			if r.Kind == policy.Group {
+				group = r
+			}
+			all, promoted, unpromoted := in.endpoints(r, group, links)
+			if own[r.ID] = all; view.Promotable(top) {
+				t.add(primary+r.ID, promoted)
+				t.add(replica+r.ID, unpromoted)
+			}
 		}
 	}
 	for _, id := range mapkeys.Sorted(own) { // of ids that differ only in case, the one in lower case comes last

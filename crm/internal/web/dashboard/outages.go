@@ -10,7 +10,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/crm/api"
 	"github.com/holdfast-ha/holdfast/crm/internal/decide"
-	"github.com/holdfast-ha/holdfast/crm/internal/lookup"
+	"github.com/holdfast-ha/holdfast/crm/internal/language/static"
 	"github.com/holdfast-ha/holdfast/crm/internal/observe/health"
 	"github.com/holdfast-ha/holdfast/crm/internal/observe/history"
 	"github.com/holdfast-ha/holdfast/crm/state"
@@ -121,7 +121,7 @@ func (n notice) bySettings(st *api.Status, row resourceRow) notice {
 	for _, m := range st.Manual {
 		start, ready := action{Do: "start", Resource: m.Object}, action{Do: "ready", Resource: m.Object}
 		switch own := m.Object == row.top || m.Object == row.primitive; {
-		case m.Undo == start.command() && (m.Undo == row.blocked.Fix || own && lookup.Meta(state.FindResource(st.Shape, m.Object), "target-role") == string(policy.RoleUnpromoted)):
+		case m.Undo == start.command() && (m.Undo == row.blocked.Fix || own && static.Lookup(state.FindResource(st.Shape, m.Object).Meta, "target-role").Any() == string(policy.RoleUnpromoted)):
 			n = n.remedy("Set manually: "+m.Text+".", start)
 		case m.Undo == ready.command() && own && !st.Options.Maintenance:
 			n = n.remedy(m.Object+" is in maintenance, so it is not started until maintenance ends.", ready)

@@ -3,6 +3,7 @@ package reconfig
 import (
 	"slices"
 
+	"github.com/holdfast-ha/holdfast/crm/internal/language/static"
 	"github.com/holdfast-ha/holdfast/crm/state/internal/tree"
 	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 	"github.com/holdfast-ha/holdfast/policy"
@@ -26,7 +27,7 @@ type Removal struct {
 // thing under another name: a file system must not be mounted again while it is still mounted.
 func Removals(old, next *policy.Config) []Removal {
 	for _, option := range []string{"stop-orphan-resources", "stop-removed-resources"} {
-		if policy.IsFalse(tree.Option(next, option)) {
+		if policy.IsFalse(static.Read(next).Option(option).Text) {
 			return nil // what is removed runs on
 		}
 	}
@@ -68,9 +69,10 @@ func newConfigDiff(old, next *policy.Config) *configDiff {
 	p.oldCall, p.call = tree.ConstraintNames(old.Resources), tree.ConstraintNames(next.Resources)
 	p.stillRead = attributesRead(next)
 	shapes := map[string]shape{}
-	tree.EachPrimitive(next.Resources, func(r, top *policy.Resource) { shapes[r.ID] = shapeOf(r, top, next) })
+	oldView, nextView := static.Read(old), static.Read(next)
+	tree.EachPrimitive(next.Resources, func(r, top *policy.Resource) { shapes[r.ID] = shapeOf(r, top, next, nextView) })
 	tree.EachPrimitive(old.Resources, func(r, top *policy.Resource) {
-		if now, known := shapes[r.ID]; !known || !shapeOf(r, top, old).becomes(now) {
+		if now, known := shapes[r.ID]; !known || !shapeOf(r, top, old, oldView).becomes(now) {
 			p.gone[r.ID] = true
 		}
 	})
@@ -83,11 +85,10 @@ type shape struct {
 	cloned, numbered, promotable bool
 }
 
-func shapeOf(r, top *policy.Resource, c *policy.Config) shape {
+func shapeOf(r, top *policy.Resource, c *policy.Config, view *static.View) shape {
 	s := shape{agent: tree.Agent(r, c), cloned: top.Kind == policy.Clone}
 	if s.cloned {
-		s.numbered = policy.IsTrue(tree.Meta(top, c, "globally-unique"))
-		s.promotable = policy.IsTrue(tree.Meta(top, c, "promotable"))
+		s.numbered, s.promotable = view.Meta(top, "globally-unique").May(policy.IsTrue), view.Promotable(top)
 	}
 	return s
 }

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/holdfast-ha/holdfast/crm/internal/language/static"
 	"github.com/holdfast-ha/holdfast/crm/state/internal/tree"
 	"github.com/holdfast-ha/holdfast/policy"
 )
@@ -14,12 +15,10 @@ import (
 // parameters, and each path, device, address or unit that it names.
 func Identity(r *policy.Resource, c *policy.Config) []string {
 	var out, all []string
-	r = tree.Expanded(r, c)
-	for _, set := range r.Params {
-		for _, p := range set.Pairs {
-			all = append(all, p.Name+"="+p.Value)
-			out = append(out, Marks(p.Name, p.Value)...)
-		}
+	r = static.Expanded(r, c)
+	for _, p := range static.Written(r.Params) {
+		all = append(all, p.Name+"="+p.Value)
+		out = append(out, Marks(p.Name, p.Value)...)
 	}
 	slices.Sort(all)
 	return append(out, tree.Agent(r, c)+" "+strings.Join(all, "\n"))

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strconv"
 
-	"github.com/holdfast-ha/holdfast/crm/state/internal/tree"
+	"github.com/holdfast-ha/holdfast/crm/internal/language/static"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -30,7 +30,7 @@ func (p *configDiff) asItRan(r policy.Resource) policy.Resource {
 	if !p.gone[r.ID] {
 		return r
 	}
-	own := *tree.Expanded(&r, p.old)
+	own := *static.Expanded(&r, p.old)
 	if isDevice(&own) {
 		own.Meta = nil // a removed device no longer provides unfencing
 	}
@@ -41,13 +41,7 @@ func (p *configDiff) asItRan(r policy.Resource) policy.Resource {
 
 // withoutRequests drops the meta attributes that say whether a resource runs or is managed.
 func withoutRequests(sets []policy.NVSet) []policy.NVSet {
-	out := slices.Clone(sets)
-	for i := range out {
-		out[i].Pairs = slices.DeleteFunc(slices.Clone(out[i].Pairs), func(p policy.Pair) bool {
-			return slices.Contains([]string{"target-role", "is-managed", "maintenance"}, p.Name)
-		})
-	}
-	return out
+	return static.Without(sets, "target-role", "is-managed", "maintenance")
 }
 
 // withDefaults writes the defaults of operations into those by which a resource ends.

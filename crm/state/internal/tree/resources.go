@@ -3,6 +3,7 @@ package tree
 import (
 	"strings"
 
+	"github.com/holdfast-ha/holdfast/crm/internal/language/static"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -14,33 +15,14 @@ func BaseName(rsc string) string {
 
 // FindResource finds a configured resource of any kind by name, or nil.
 func FindResource(c *policy.Config, name string) *policy.Resource {
-	return findIn(c.Resources, name)
-}
-
-func findIn(list []policy.Resource, name string) *policy.Resource {
-	for i := range list {
-		if list[i].ID == name {
-			return &list[i]
-		}
-		if r := findIn(list[i].Children, name); r != nil {
-			return r
-		}
-	}
-	return nil
+	return static.Find(c.Resources, name)
 }
 
 // Descendants are the names of a resource and of all that it consists of.
 func Descendants(r *policy.Resource) map[string]bool {
 	all := map[string]bool{}
-	var walk func(*policy.Resource)
-	walk = func(r *policy.Resource) {
-		all[r.ID] = true
-		for i := range r.Children {
-			walk(&r.Children[i])
-		}
-	}
-	if r != nil {
-		walk(r)
+	for part := range static.Parts(r) {
+		all[part.ID] = true
 	}
 	return all
 }
@@ -56,8 +38,8 @@ func Index(c *policy.Config) (all map[string]*policy.Resource, tops map[string]s
 // PartNames are a resource and all that it consists of, in their order.
 func PartNames(r *policy.Resource) []string {
 	var out []string
-	if r != nil {
-		Each([]policy.Resource{*r}, func(part *policy.Resource) { out = append(out, part.ID) })
+	for part := range static.Parts(r) {
+		out = append(out, part.ID)
 	}
 	return out
 }
@@ -97,9 +79,8 @@ func ConstraintNames(list []policy.Resource) map[string]string {
 }
 
 func Each(list []policy.Resource, f func(r *policy.Resource)) {
-	for i := range list {
-		f(&list[i])
-		Each(list[i].Children, f)
+	for r := range static.All(list) {
+		f(r)
 	}
 }
 
