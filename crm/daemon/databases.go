@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/holdfast-ha/holdfast/agents/postgres"
+	"github.com/holdfast-ha/holdfast/crm/internal/language/static"
 	"github.com/holdfast-ha/holdfast/crm/internal/lookup"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/membership/core"
@@ -81,11 +82,9 @@ func addressesWith(cfg *policy.Config, resource string) []string {
 		if vip == nil || with == nil || vip.Type != "vip" || !state.Descendants(with)[resource] {
 			continue
 		}
-		for _, set := range vip.Params {
-			for _, p := range set.Pairs {
-				if ip, _, _ := strings.Cut(p.Value, "/"); p.Name == "ip" && net.ParseIP(ip) != nil {
-					out = append(out, ip)
-				}
+		for _, value := range static.WrittenValues(vip.Params, "ip") {
+			if ip, _, _ := strings.Cut(value, "/"); net.ParseIP(ip) != nil {
+				out = append(out, ip)
 			}
 		}
 	}

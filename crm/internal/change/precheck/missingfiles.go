@@ -13,6 +13,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/agents"
 	"github.com/holdfast-ha/holdfast/crm/internal/finding"
+	"github.com/holdfast-ha/holdfast/crm/internal/language/static"
 	"github.com/holdfast-ha/holdfast/crm/internal/service/lb"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/internal/check"
@@ -48,7 +49,7 @@ func mayBring(before []*policy.Resource, paths []string) bool {
 }
 
 func directoriesOf(r *policy.Resource) (dirs []string) {
-	for _, dir := range append(ParamValues(r, "directory"), ParamValues(r, "data")...) {
+	for _, dir := range static.WrittenValues(r.Params, "directory", "data") {
 		dirs = append(dirs, filepath.Clean(dir))
 	}
 	return dirs
@@ -196,16 +197,4 @@ func lacksHardware(agent agents.Spec, params map[string]string) (a Answer, found
 		return a, err != nil
 	}
 	return Answer{}, false
-}
-
-// ParamValues returns the values of a parameter in all sets of a resource.
-func ParamValues(r *policy.Resource, name string) (values []string) {
-	for _, set := range r.Params {
-		for _, p := range set.Pairs {
-			if p.Name == name {
-				values = append(values, p.Value)
-			}
-		}
-	}
-	return values
 }

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
+	"github.com/holdfast-ha/holdfast/crm/internal/language/static"
 	"github.com/holdfast-ha/holdfast/crm/internal/lookup"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/internal/trait"
@@ -79,11 +80,9 @@ func TakesNoWrites(st *state.State, resource, node string) bool {
 	return KeepsRecord(c) && ReadReplication(st, c).Primary == node
 }
 
-// Replicates says whether a database's parameter replication has a value.
+// Replicates reports whether a database's parameter replication has a value, or can get that value from a rule.
 func Replicates(c *policy.Resource, mode string) bool {
-	return slices.ContainsFunc(c.Params, func(set policy.NVSet) bool {
-		return slices.ContainsFunc(set.Pairs, func(p policy.Pair) bool { return p.Name == "replication" && strings.EqualFold(p.Value, mode) })
-	})
+	return static.Lookup(c.Params, "replication").MayBe(mode)
 }
 
 // confirming are the nodes of a record whose replicas follow the primary. The record also names

@@ -10,6 +10,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/agents"
 	"github.com/holdfast-ha/holdfast/agents/balance"
+	"github.com/holdfast-ha/holdfast/crm/internal/language/static"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/policy"
 )
@@ -27,13 +28,7 @@ func Params(r *policy.Resource) map[string]string {
 		return nil
 	}
 	params := map[string]string{}
-	for _, set := range r.Params {
-		for _, p := range set.Pairs {
-			if len(set.Rules) == 0 {
-				params[p.Name] = p.Value
-			}
-		}
-	}
+	maps.Copy(params, static.Flat(r.Params))
 	return params
 }
 
@@ -49,19 +44,13 @@ func Service(r *policy.Resource) (s balance.Service, ok bool) {
 
 // AddressesOf are those that a resource or its members bring, as a vip does.
 func AddressesOf(r *policy.Resource) (addresses []string) {
-	for _, set := range r.Params {
-		for _, p := range set.Pairs {
-			if p.Name != "ip" && p.Name != "ipv6addr" {
-				continue
-			}
-			text, _, _ := strings.Cut(p.Value, "/")
+	for part := range static.Parts(r) {
+		for _, value := range static.WrittenValues(part.Params, "ip", "ipv6addr") {
+			text, _, _ := strings.Cut(value, "/")
 			if ip, err := netip.ParseAddr(text); err == nil {
 				addresses = append(addresses, ip.String())
 			}
 		}
-	}
-	for i := range r.Children {
-		addresses = append(addresses, AddressesOf(&r.Children[i])...)
 	}
 	return addresses
 }

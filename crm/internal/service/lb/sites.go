@@ -7,6 +7,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/agents"
 	"github.com/holdfast-ha/holdfast/agents/balance"
+	"github.com/holdfast-ha/holdfast/crm/internal/language/static"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/policy"
 )
@@ -71,9 +72,7 @@ func addFloating(site *balance.Site, r *policy.Resource) {
 	if len(r.Children) > 0 {
 		return
 	}
-	ownLink := r.Class == agents.BuiltIn && slices.ContainsFunc(r.Params, func(set policy.NVSet) bool {
-		return slices.ContainsFunc(set.Pairs, func(p policy.Pair) bool { return p.Name == "mac" })
-	})
+	ownLink := r.Class == agents.BuiltIn && static.Lookup(r.Params, "mac").Mentioned()
 	for _, text := range AddressesOf(r) {
 		if site.Floating = append(site.Floating, netip.MustParseAddr(text)); ownLink {
 			site.VirtualMAC = append(site.VirtualMAC, netip.MustParseAddr(text))

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/holdfast-ha/holdfast/agents/balance"
+	"github.com/holdfast-ha/holdfast/crm/internal/language/static"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/policy"
 )
@@ -54,16 +55,11 @@ func (c change) waysBackStopped() string {
 func (o Outlook) gateways(s balance.Service) (names []string) {
 	own := o.serversAt(slices.Collect(maps.Keys(o.Addresses)))
 	state.EachResource(o.State.Config.Policy, func(r *policy.Resource) {
-		for _, set := range r.Params {
-			for _, p := range set.Pairs {
-				if p.Name != "ip" {
-					continue
-				}
-				network, _ := netip.ParsePrefix(p.Value) // an invalid one contains nothing
-				inside := func(server balance.Server) bool { return network.Contains(server.Address) }
-				if network.Addr() != s.Address && slices.ContainsFunc(s.Servers, inside) && !slices.ContainsFunc(own, inside) {
-					names = append(names, r.ID)
-				}
+		for _, value := range static.WrittenValues(r.Params, "ip") {
+			network, _ := netip.ParsePrefix(value) // an invalid one contains nothing
+			inside := func(server balance.Server) bool { return network.Contains(server.Address) }
+			if network.Addr() != s.Address && slices.ContainsFunc(s.Servers, inside) && !slices.ContainsFunc(own, inside) {
+				names = append(names, r.ID)
 			}
 		}
 	})

@@ -12,6 +12,7 @@ import (
 	"github.com/holdfast-ha/holdfast/agents/balance"
 	"github.com/holdfast-ha/holdfast/crm/internal/change/precheck"
 	"github.com/holdfast-ha/holdfast/crm/internal/finding"
+	"github.com/holdfast-ha/holdfast/crm/internal/language/static"
 	"github.com/holdfast-ha/holdfast/crm/internal/service/lb"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/internal/check"
@@ -61,7 +62,7 @@ func arrivalTrial(v lb.View, resource, node string) *serverTrial {
 func needsAddresses(c *policy.Config, servers []balance.Server) bool {
 	own, routed := precheck.AddressesIn(c), false
 	state.EachResource(c, func(res *policy.Resource) {
-		routed = routed || len(precheck.ParamValues(res, "routes")) > 0
+		routed = routed || len(static.WrittenValues(res.Params, "routes")) > 0
 	})
 	return routed || slices.ContainsFunc(servers, func(m balance.Server) bool { return own[m.Address.String()] })
 }
@@ -86,7 +87,7 @@ func (t *serverTrial) awaitsAddress(c *policy.Config) (found bool) {
 		return false
 	}
 	state.EachResource(c, func(res *policy.Resource) {
-		for _, ip := range precheck.ParamValues(res, "ip") {
+		for _, ip := range static.WrittenValues(res.Params, "ip") {
 			network, err := netip.ParsePrefix(ip)
 			found = found || err == nil && slices.ContainsFunc(t.members, func(m balance.Server) bool { return network.Contains(m.Address) })
 		}

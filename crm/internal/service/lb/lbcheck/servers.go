@@ -11,6 +11,7 @@ import (
 	"github.com/holdfast-ha/holdfast/agents/balance"
 	"github.com/holdfast-ha/holdfast/crm/internal/change/precheck"
 	"github.com/holdfast-ha/holdfast/crm/internal/finding"
+	"github.com/holdfast-ha/holdfast/crm/internal/language/static"
 	"github.com/holdfast-ha/holdfast/crm/internal/service/lb"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/internal/check"
@@ -70,11 +71,11 @@ func tryServers(r *precheck.Round, before, after *policy.Config, addresses map[s
 		case t.node == "" || len(targets) == 0:
 			return
 		case checks != check.Text(old.Checks...):
-			t.at = placeOf(res, "checks")
+			t.at = static.ParamPos(*res, "checks")
 		case moved, !maps.Equal(setOf(t.members), setOf(v.Members(old))): // also by name: a drain ends with its server's name
-			t.at = placeOf(res, "server", "port", "servers")
+			t.at = static.ParamPos(*res, "server", "port", "servers")
 		case newProtocol:
-			t.at = placeOf(res, "listen")
+			t.at = static.ParamPos(*res, "listen")
 		default:
 			return
 		}
@@ -111,18 +112,6 @@ func setOf[T comparable](list []T) map[T]bool {
 		set[item] = true
 	}
 	return set
-}
-
-// placeOf is where the first of these parameters that a resource has is written.
-func placeOf(res *policy.Resource, names ...string) policy.Pos {
-	for _, name := range names {
-		for _, set := range res.Params {
-			if i := slices.IndexFunc(set.Pairs, func(p policy.Pair) bool { return p.Name == name }); i >= 0 {
-				return cmp.Or(set.Pairs[i].Pos, res.Pos)
-			}
-		}
-	}
-	return res.Pos
 }
 
 // failedServers tells of the servers that did not pass.
@@ -239,6 +228,6 @@ func trySorry(r *precheck.Round, director string, s balance.Service, before, aft
 	q.Aside = true
 	r.Try(director, q, func(a check.Answer) finding.Finding {
 		text := a.String() + "; the sorry (fallback) server of " + after.ID + " could not serve clients"
-		return finding.Finding{Code: precheck.ServersFail, Level: finding.Warn, Resource: after.ID, At: placeOf(after, "sorry"), Text: text}
+		return finding.Finding{Code: precheck.ServersFail, Level: finding.Warn, Resource: after.ID, At: static.ParamPos(*after, "sorry"), Text: text}
 	})
 }
