@@ -14,23 +14,25 @@ import (
 const keepalivedDir = "/opt/keepalived"
 
 // unpack fetches keepalived with the libraries that this machine lacks, and collects them in "flat".
+// It writes keepalived's version to the file "version".
 const unpack = `set -e
 mkdir partial root flat
 apt-get install -qy --download-only --reinstall --no-install-recommends -o Dir::Cache::archives="$PWD" -o Debug::NoLocking=true keepalived
 for package in *.deb; do dpkg -x "$package" root; done
+dpkg-deb --show --showformat='${source:Upstream-Version}' keepalived_*.deb >version
 find root -name keepalived -path '*bin/*' -exec cp {} flat \; -o -name 'lib*.so.*' -exec cp -L {} flat \;`
 
-// programs are the files that the hosts need for either manager.
-func programs(ctx context.Context, crm string) ([]hosts.File, error) {
+// programs returns the files that the hosts need for either manager, and keepalived's version.
+func programs(ctx context.Context, crm string) ([]hosts.File, string, error) {
 	dir, err := os.MkdirTemp("", "keepalived")
 	if err != nil {
-		return nil, err
+		return nil, "", err
 	}
 	defer os.RemoveAll(dir)
 	cmd := exec.CommandContext(ctx, "sh", "-c", unpack)
 	cmd.Dir = dir
 	if out, err := cmd.CombinedOutput(); err != nil {
-		return nil, fmt.Errorf("cannot fetch Debian's keepalived: %w\n%s", err, out)
+		return nil, "", fmt.Errorf("cannot fetch Debian's keepalived: %w\n%s", err, out)
 	}
 	files := []hosts.File{
 		{Path: "/usr/local/bin/crm", From: crm, Mode: 0o755},
@@ -40,11 +42,12 @@ func programs(ctx context.Context, crm string) ([]hosts.File, error) {
 	for _, name := range names {
 		data, err := os.ReadFile(name)
 		if err != nil {
-			return nil, err
+			return nil, "", err
 		}
 		files = append(files, hosts.File{Path: filepath.Join(keepalivedDir, filepath.Base(name)), Data: data, Mode: 0o755})
 	}
-	return files, nil
+	version, err := os.ReadFile(filepath.Join(dir, "version"))
+	return files, string(version), err
 }
 
 type keepalived struct{ advertInterval string }

@@ -11,10 +11,11 @@ import (
 	"slices"
 	"strings"
 	"syscall"
-	"text/tabwriter"
 	"time"
 
+	"github.com/holdfast-ha/holdfast/bench/internal/results"
 	"github.com/holdfast-ha/holdfast/crm/hosts"
+	"github.com/holdfast-ha/holdfast/internal/lists"
 )
 
 var setups = []setup{
@@ -66,7 +67,7 @@ func run(ctx context.Context, crm, names string, rounds, planned int, limit time
 	if reasons := hosts.Missing(true); len(reasons) > 0 {
 		return errors.New(strings.Join(reasons, "; "))
 	}
-	files, err := programs(ctx, crm)
+	files, keepalivedVersion, err := programs(ctx, crm)
 	if err != nil {
 		return err
 	}
@@ -95,7 +96,7 @@ func run(ctx context.Context, crm, names string, rounds, planned int, limit time
 			}
 		}
 	}
-	return errors.Join(failed, all.report(os.Stdout, chosen))
+	return errors.Join(failed, all.report(os.Stdout, chosen, keepalivedVersion))
 }
 
 func choose(names string) (chosen []setup, err error) {
@@ -123,24 +124,27 @@ type trial struct {
 
 type outages map[trial][]time.Duration
 
-// report prints the outages in milliseconds: the median, and the range.
-func (o outages) report(to io.Writer, chosen []setup) error {
-	w := tabwriter.NewWriter(to, 0, 0, 2, ' ', 0)
-	fmt.Fprint(w, "outage in ms\tnodes\t")
-	for _, e := range events {
-		fmt.Fprint(w, "\t", e)
-	}
+// report prints the outages in seconds, with a column for each event that was measured.
+func (o outages) report(to io.Writer, chosen []setup, keepalivedVersion string) error {
+	measured := lists.Filter(events, func(e event) bool {
+		return slices.ContainsFunc(chosen, func(s setup) bool { return len(o[trial{s.name, e}]) > 0 })
+	})
+	titles := lists.Map(measured, func(e event) string { return fmt.Sprintf("Seconds after a %s", e) })
+	rows := [][]string{slices.Concat([]string{"Manager", "Nodes", "Settings"}, titles, []string{"Samples"})}
 	for _, s := range chosen {
-		fmt.Fprintf(w, "\n%s\t%d\t%s", s.name, s.nodes, s.settings)
-		for _, e := range events {
-			d := slices.Sorted(slices.Values(o[trial{s.name, e}]))
-			if n := len(d); n == 0 {
-				fmt.Fprint(w, "\t-")
-			} else {
-				fmt.Fprintf(w, "\t%d (%d to %d, n=%d)", ((d[(n-1)/2] + d[n/2]) / 2).Milliseconds(), d[0].Milliseconds(), d[n-1].Milliseconds(), n)
-			}
+		row := []string{"Holdfast", fmt.Sprint(s.nodes), s.settings}
+		if _, is := s.manager.(keepalived); is {
+			row[0] = "keepalived " + keepalivedVersion
 		}
+		var counts []string
+		for _, e := range measured {
+			samples := results.In(time.Second, o[trial{s.name, e}])
+			row, counts = append(row, results.Spread(samples, 3)), append(counts, fmt.Sprint(len(samples)))
+		}
+		if len(slices.Compact(slices.Clone(counts))) == 1 {
+			counts = counts[:1]
+		}
+		rows = append(rows, append(row, strings.Join(counts, ", ")))
 	}
-	fmt.Fprintln(w)
-	return w.Flush()
+	return results.Table(to, rows)
 }

@@ -5,8 +5,8 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"slices"
-	"text/tabwriter"
+	"os/exec"
+	"regexp"
 	"time"
 
 	"github.com/vishvananda/netns"
@@ -14,6 +14,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/agents"
 	"github.com/holdfast-ha/holdfast/agents/balance"
+	"github.com/holdfast-ha/holdfast/bench/internal/results"
 	"github.com/holdfast-ha/holdfast/internal/thread"
 )
 
@@ -41,7 +42,7 @@ type way struct {
 	to   unix.SockaddrInet4
 	pid  int // of the balancer, if it is a process
 
-	costs, connections, exchanges []time.Duration
+	costs, connections, exchanges []time.Duration // one for each turn
 }
 
 // compare lets the ways take turns. The virtual server is stopped for the others, so that they do
@@ -54,7 +55,7 @@ func compare(agent *balance.Agent, program string, rounds int) error {
 	ways := []*way{
 		{name: "direct link", to: unix.SockaddrInet4{Addr: [4]byte{10, 0, 2, 2}, Port: 8000}},
 		{name: "virtual_server", to: unix.SockaddrInet4{Addr: [4]byte{10, 0, 0, 100}, Port: 8001}},
-		{name: "HAProxy", to: unix.SockaddrInet4{Addr: [4]byte{10, 0, 0, 100}, Port: 8002}, pid: haproxy.Process.Pid},
+		{name: "HAProxy " + haproxyVersion(program), to: unix.SockaddrInet4{Addr: [4]byte{10, 0, 0, 100}, Port: 8002}, pid: haproxy.Process.Pid},
 	}
 	params := map[string]string{"address": "10.0.0.100", "listen": "tcp:8001", "server": "a=10.0.1.2:8001"}
 	for round := range rounds {
@@ -68,24 +69,19 @@ func compare(agent *balance.Agent, program string, rounds int) error {
 	return show(ways)
 }
 
-func show(ways []*way) error {
-	out := tabwriter.NewWriter(os.Stdout, 0, 0, 2, ' ', 0)
-	fmt.Fprintln(out, "medians\tCPU time per connection\tbalancer's share\tconnections per balancer CPU second\tconnect and response\tresponse")
-	for i, w := range ways {
-		own, rate := median(w.costs)-median(ways[0].costs), "-"
-		if i > 0 && own > 0 {
-			rate = fmt.Sprint(int64(time.Second / own))
-		}
-		fmt.Fprintf(out, "%s\t%s\t%s\t%s\t%s\t%s\n", w.name, median(w.costs), own, rate, median(w.connections), median(w.exchanges))
-	}
-	return out.Flush()
+// haproxyVersion returns "" if the program does not tell.
+func haproxyVersion(program string) string {
+	out, _ := exec.Command(program, "-v").Output()
+	return regexp.MustCompile(`\d+\.\d+\.\d+`).FindString(string(out))
 }
 
-func median(all []time.Duration) time.Duration {
-	if len(all) == 0 {
-		return 0
+func show(ways []*way) error {
+	spread := func(samples []time.Duration) string { return results.Spread(results.In(time.Microsecond, samples), 0) }
+	rows := [][]string{{"Path", "CPU time per connection, in µs", "Request on a new connection, in µs", "Request on an open connection, in µs", "Samples"}}
+	for _, w := range ways {
+		rows = append(rows, []string{w.name, spread(w.costs), spread(w.connections), spread(w.exchanges), fmt.Sprint(len(w.costs))})
 	}
-	return slices.Sorted(slices.Values(all))[len(all)/2]
+	return results.Table(os.Stdout, rows)
 }
 
 // processorTime is that of all threads of a process; 0 is this one.
@@ -147,6 +143,7 @@ func (w *way) measure() error {
 		}
 	}
 	w.costs = append(w.costs, (w.processorTime()-before)/(batch*batches))
+	var connections, exchanges []time.Duration
 	for range singles {
 		began := time.Now()
 		clients, servers, err := w.open(listener, 1)
@@ -155,11 +152,12 @@ func (w *way) measure() error {
 		}
 		opened := time.Now()
 		err = errors.Join(each(unix.Write, clients), each(unix.Read, servers), each(unix.Write, servers), each(unix.Read, clients))
-		w.connections, w.exchanges = append(w.connections, opened.Sub(began)), append(w.exchanges, time.Since(opened))
+		connections, exchanges = append(connections, opened.Sub(began)), append(exchanges, time.Since(opened))
 		if err = errors.Join(err, closeAll(clients, servers)); err != nil {
 			return err
 		}
 	}
+	w.connections, w.exchanges = append(w.connections, results.Median(connections)), append(w.exchanges, results.Median(exchanges))
 	return nil
 }
 

@@ -69,10 +69,11 @@ func TestTable(t *testing.T) {
 		t.Fatal(err)
 	}
 	const want = `
-| manager  | settings                      | event                              | median | worst  | times | rows lost |
-|---       |---                            |---                                 |---     |---     |---    |---        |
-| Holdfast | failure-timeout 2 s (default) | the primary's host loses its power | 3.00 s | 5.00 s | 3     | 1 of 300  |
-| Holdfast | failure-timeout 2 s (default) | planned switch                     | 0.50 s | 0.50 s | 1     | 0 of 10   |
+| Manager | Settings | Event | Outage in seconds | Samples | Confirmed writes lost |
+|---|---|---|---|---|---|
+| Holdfast | defaults | power cut | 3.00 (2.00 to 5.00) | 3 | 1 of 300 |
+| Holdfast | defaults | planned switch | 0.50 (0.50 to 0.50) | 1 | 0 of 10 |
+
 `
 	if out.String() != want[1:] {
 		t.Errorf("got\n%s", &out)

@@ -6,6 +6,7 @@ import (
 	"flag"
 	"fmt"
 	"os"
+	"os/exec"
 	"os/signal"
 	"slices"
 	"strings"
@@ -18,20 +19,20 @@ import (
 
 // setups are the managers with their own settings, and with quicker ones.
 var setups = []setup{
-	{"holdfast", "Holdfast", "failure-timeout 2 s (default)", holdfast{"2s"}, postgres{}},
+	{"holdfast", "Holdfast", "defaults", holdfast{"2s"}, postgres{}},
 	{"holdfast-fast", "Holdfast", "failure-timeout 200 ms", holdfast{"200ms"}, postgres{}},
-	{"pacemaker", "Pacemaker, PAF", "token 3 s (Corosync's own)", pacemaker{3000}, postgres{}},
+	{"pacemaker", "Pacemaker, PAF", "token 3 s (default)", pacemaker{3000}, postgres{}},
 	{"pacemaker-fast", "Pacemaker, PAF", "token 1 s", pacemaker{1000}, postgres{}},
 	{"patroni", "Patroni", "ttl 30, loop_wait 10 (default)", patroni{30, 10, 10}, postgres{}},
 	{"patroni-fast", "Patroni", "ttl 20, loop_wait 1 (minimum)", patroni{20, 1, 3}, postgres{}},
-	{"redis", "Holdfast, Redis", "failure-timeout 2 s (default)", holdfast{"2s"}, redis{}},
+	{"redis", "Holdfast, Redis", "defaults", holdfast{"2s"}, redis{}},
 	{"sentinel", "Sentinel", "down-after-milliseconds 2000", sentinel{}, redis{}},
-	{"mysql", "Holdfast, MySQL", "failure-timeout 2 s (default)", holdfast{"2s"}, mysql{}},
-	{"group-replication", "Group Replication", "default settings", groupReplication{}, mysql{}},
+	{"mysql", "Holdfast, MySQL", "defaults", holdfast{"2s"}, mysql{}},
+	{"group-replication", "Group Replication", "defaults", groupReplication{}, mysql{}},
 }
 
-// packages are what the managers and the databases need, each with a program of it.
-var packages = []diskcopy.Package{
+// postgresPackages are needed by PostgreSQL and its managers. Each is listed with one of its programs.
+var postgresPackages = []diskcopy.Package{
 	{Name: "postgresql", Program: "/usr/bin/pg_ctlcluster"},
 	{Name: "pacemaker", Program: "/usr/sbin/pacemakerd"},
 	{Name: "pacemaker-cli-utils", Program: "/usr/sbin/crm_resource"},
@@ -41,6 +42,9 @@ var packages = []diskcopy.Package{
 	{Name: "etcd-server", Program: "/usr/bin/etcd"},
 	{Name: "etcd-client", Program: "/usr/bin/etcdctl"},
 	{Name: "patroni", Program: "/usr/bin/patroni"},
+}
+
+var redisPackages = []diskcopy.Package{
 	{Name: "redis-sentinel", Program: "/usr/bin/redis-sentinel"},
 	{Name: "redis-server", Program: "/usr/bin/redis-server"},
 }
@@ -78,6 +82,7 @@ func run(ctx context.Context, o options) error {
 	if err != nil {
 		return err
 	}
+	packages, versioned := requirements(chosen)
 	if err := diskcopy.Prepare(ctx, o.place, o.crm, packages); err != nil {
 		return err
 	}
@@ -104,7 +109,35 @@ func run(ctx context.Context, o options) error {
 	if len(failed) > 0 {
 		failed = append(failed, fmt.Errorf("%d rounds failed: their measurements are missing from the table", len(failed)))
 	}
-	return errors.Join(append(failed, report(os.Stdout, chosen, all, o.output))...)
+	failed = append(failed, report(os.Stdout, chosen, all, o.output))
+	if o.output == "text" && len(versioned) > 0 {
+		failed = append(failed, printVersions(versioned))
+	}
+	return errors.Join(failed...)
+}
+
+// requirements returns the Debian packages that the setups need, and the names of those whose versions are reported.
+func requirements(chosen []setup) (packages []diskcopy.Package, versioned []string) {
+	uses := func(db database) bool { return slices.ContainsFunc(chosen, func(s setup) bool { return s.db == db }) }
+	if uses(postgres{}) {
+		packages = append(packages, postgresPackages...)
+		versioned = append(versioned, "postgresql-[0-9][0-9]", "pacemaker", "corosync", "resource-agents-paf", "patroni", "etcd-server")
+	}
+	if uses(redis{}) {
+		packages = append(packages, redisPackages...)
+		versioned = append(versioned, "redis-server")
+	}
+	return packages, versioned
+}
+
+func printVersions(packages []string) error {
+	out, err := exec.Command("dpkg-query", append([]string{"--show", "--showformat=${Package} ${source:Upstream-Version}\n"}, packages...)...).Output()
+	if err != nil {
+		return fmt.Errorf("dpkg-query cannot report the versions: %w", err)
+	}
+	installed := lists.Filter(strings.Split(string(out), "\n"), func(line string) bool { return len(strings.Fields(line)) == 2 })
+	_, err = fmt.Printf("Versions: %s.\n", strings.Join(installed, ", "))
+	return err
 }
 
 // choose says which setups are wanted.

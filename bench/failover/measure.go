@@ -6,9 +6,9 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"slices"
-	"text/tabwriter"
 	"time"
+
+	"github.com/holdfast-ha/holdfast/bench/internal/results"
 )
 
 // manager is a cluster manager with a replicated database.
@@ -35,8 +35,8 @@ type event string
 
 const (
 	planned event = "planned switch"
-	killed  event = "the primary's process is killed"
-	crash   event = "the primary's host loses its power"
+	killed  event = "process killed"
+	crash   event = "power cut"
 )
 
 // measurement is one event under one setup.
@@ -140,30 +140,22 @@ func report(out io.Writer, chosen []setup, all []measurement, format string) err
 	if len(all) == 0 {
 		return nil
 	}
-	w := tabwriter.NewWriter(out, 0, 0, 1, ' ', 0)
-	fmt.Fprintln(w, "| manager\t| settings\t| event\t| median\t| worst\t| times\t| rows lost\t|")
-	fmt.Fprintln(w, "|---\t|---\t|---\t|---\t|---\t|---\t|---\t|")
+	rows := [][]string{{"Manager", "Settings", "Event", "Outage in seconds", "Samples", "Confirmed writes lost"}}
 	for _, e := range []event{crash, killed, planned} {
 		for _, s := range chosen {
-			var outages []time.Duration
+			var outages []float64
 			confirmed, lost := 0, 0
 			for _, m := range all {
 				if m.Setup == s.name && m.Event == e {
-					outages, confirmed, lost = append(outages, m.Outage), confirmed+m.Confirmed, lost+m.Lost
+					outages, confirmed, lost = append(outages, m.Outage.Seconds()), confirmed+m.Confirmed, lost+m.Lost
 				}
 			}
-			if len(outages) == 0 {
-				continue
+			if len(outages) > 0 {
+				rows = append(rows, []string{
+					s.title, s.settings, string(e), results.Spread(outages, 2), fmt.Sprint(len(outages)), fmt.Sprintf("%d of %d", lost, confirmed),
+				})
 			}
-			fmt.Fprintf(w, "| %s\t| %s\t| %s\t| %.2f s\t| %.2f s\t| %d\t| %d of %d\t|\n", s.title, s.settings, e,
-				median(outages).Seconds(), slices.Max(outages).Seconds(), len(outages), lost, confirmed)
 		}
 	}
-	return w.Flush()
-}
-
-func median(list []time.Duration) time.Duration {
-	list = slices.Sorted(slices.Values(list))
-	n := len(list)
-	return (list[(n-1)/2] + list[n/2]) / 2
+	return results.Table(out, rows)
 }

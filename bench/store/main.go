@@ -5,14 +5,13 @@ import (
 	"errors"
 	"flag"
 	"fmt"
-	"io"
 	"os"
 	"os/signal"
 	"slices"
 	"strings"
 	"syscall"
-	"text/tabwriter"
 
+	"github.com/holdfast-ha/holdfast/bench/internal/results"
 	"github.com/holdfast-ha/holdfast/internal/lists"
 )
 
@@ -23,10 +22,11 @@ func main() {
 	only := flag.String("only", "", "run only the measurements whose name begins with this text")
 	dir := flag.String("dir", "/var/tmp", "directory on disk for the data")
 	rounds := flag.Int("rounds", 5, "number of rounds for each system")
+	followers := flag.Bool("followers", false, "also measure with clients that are connected to a follower")
 	flag.Parse()
 
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
-	o := options{*crm, *dir, *only, *rounds}
+	o := options{*crm, *dir, *only, *rounds, *followers}
 	err := o.compare(ctx, etcd, *peers)
 	if err == nil {
 		err = o.compare(ctx, zooKeeper, *jars)
@@ -40,6 +40,7 @@ func main() {
 type options struct {
 	crm, dir, only string
 	rounds         int
+	followers      bool
 }
 
 // protocol is what one table compares.
@@ -77,11 +78,13 @@ func (o options) compare(ctx context.Context, p protocol, peers string) error {
 		}
 		all = append(all, c)
 	}
-	table := tabwriter.NewWriter(os.Stdout, 0, 0, 2, ' ', 0)
-	for _, c := range all {
-		fmt.Fprintf(table, "\t%s", c.name)
+	measures := slices.Concat(p.requests, p.others)
+	if o.followers {
+		measures = slices.Concat(p.requests, lists.Map(p.requests, onFollower), p.others)
 	}
-	for _, m := range slices.Concat(p.requests, lists.Map(p.requests, onFollower), p.others) {
+	names := lists.Map(all, func(c *cluster) string { return c.name })
+	rows := [][]string{slices.Concat([]string{"Measurement"}, names, []string{"99th percentiles in ms", "Samples"})}
+	for _, m := range measures {
 		if !strings.HasPrefix(m.name, o.only) {
 			continue
 		}
@@ -90,12 +93,9 @@ func (o options) compare(ctx context.Context, p protocol, peers string) error {
 		if err != nil {
 			return err
 		}
-		if printRow(table, m.name, m.digits, values); p99[0][0] > 0 {
-			printRow(table, "  p99 in ms", 1, p99)
-		}
+		rows = append(rows, m.row(values, p99))
 	}
-	fmt.Fprintln(table)
-	return table.Flush()
+	return results.Table(os.Stdout, rows)
 }
 
 // inTurns returns the results of each cluster's rounds.
@@ -112,20 +112,19 @@ func (m measure) inTurns(ctx context.Context, all []*cluster, rounds int) (value
 				return nil, nil, fmt.Errorf("%s: %s: %w", c.name, m.name, err)
 			}
 			if round >= 0 {
-				values[i], p99[i] = append(values[i], r.value), append(p99[i], r.p99)
+				values[i], p99[i] = append(values[i], r.values...), append(p99[i], r.p99)
 			}
 		}
 	}
 	return values, p99, nil
 }
 
-// printRow prints the median and the range of each cluster's rounds.
-func printRow(table io.Writer, name string, digits int, rounds [][]float64) {
-	fmt.Fprintf(table, "\n%s", name)
-	for i, own := range rounds {
-		median := percentile(own, 50)
-		if fmt.Fprintf(table, "\t%.*f (%.*f to %.*f)", digits, median, digits, slices.Min(own), digits, slices.Max(own)); i > 0 {
-			fmt.Fprintf(table, ", ratio %.2f", percentile(rounds[0], 50)/median)
-		}
+// row has the median and the range of each cluster's values, and the medians of the rounds' 99th percentiles.
+func (m measure) row(values, p99 [][]float64) []string {
+	spreads := lists.Map(values, func(own []float64) string { return results.Spread(own, m.digits) })
+	var tails []string
+	if p99[0][0] > 0 {
+		tails = lists.Map(p99, func(own []float64) string { return fmt.Sprintf("%.1f", results.Median(own)) })
 	}
+	return slices.Concat([]string{m.name}, spreads, []string{strings.Join(tails, ", "), fmt.Sprint(len(values[0]))})
 }

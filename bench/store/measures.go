@@ -12,8 +12,11 @@ import (
 	"time"
 )
 
-// result is a measured value, and the 99th percentile of the latency in milliseconds, if there is one.
-type result struct{ value, p99 float64 }
+// result is the outcome of one round.
+type result struct {
+	values []float64 // one for the cluster, or one for each member
+	p99    float64   // the 99th percentile of the latency in milliseconds, if there is one
+}
 
 // measure is one row of the table.
 type measure struct {
@@ -37,7 +40,7 @@ func latency(times int, do func() error) (result, error) {
 		}
 		took = append(took, 1000*time.Since(begun).Seconds())
 	}
-	return result{percentile(took, 50), percentile(took, 99)}, nil
+	return result{[]float64{percentile(took, 50)}, percentile(took, 99)}, nil
 }
 
 // request is the nth of a measure, from one of 64 clients.
@@ -73,21 +76,21 @@ func perSecond(do request) func(context.Context, *cluster) (result, error) {
 			defer func(sent time.Time) { took[n-1] = 1000 * time.Since(sent).Seconds() }(time.Now())
 			return do(ctx, c, client, n)
 		})
-		return result{count / time.Since(begun).Seconds(), percentile(took, 99)}, err
+		return result{[]float64{count / time.Since(begun).Seconds()}, percentile(took, 99)}, err
 	}
 }
 
-// memory is that of the largest member, after some more requests.
+// memory is that of each member, after some more requests.
 func memory(count int64, fill request) func(context.Context, *cluster) (result, error) {
-	return func(ctx context.Context, c *cluster) (most result, err error) {
+	return func(ctx context.Context, c *cluster) (r result, err error) {
 		err = together(ctx, c, count, fill)
 		for _, s := range c.servers {
 			var size, resident float64
 			text, unread := os.ReadFile(fmt.Sprintf("/proc/%d/statm", s.Process.Pid))
 			_, unparsed := fmt.Sscan(string(text), &size, &resident)
-			most.value, err = max(most.value, resident*float64(os.Getpagesize())/(1<<20)), cmp.Or(err, unread, unparsed)
+			r.values, err = append(r.values, resident*float64(os.Getpagesize())/(1<<20)), cmp.Or(err, unread, unparsed)
 		}
-		return most, err
+		return r, err
 	}
 }
 
