@@ -38,7 +38,7 @@ INSTALL  = ./packaging/install-test-packages
 # The property tests draw the same cases in every run. RAPID_SEED=0 draws new ones.
 export RAPID_SEED ?= 1
 
-.PHONY: build static dist unit test integration e2e vm soak seeds fuzz versions packages layers lint docs race bench sizes scale failover store adopt screenshots demo clean
+.PHONY: build static dist unit test integration e2e vm soak seeds fuzz versions packages layers lint docs race bench measurements sizes scale failover store adopt screenshots demo clean
 
 build: ## build the binary for this machine, in bin/
 	$(GO) build -o bin/crm ./crm
@@ -168,17 +168,31 @@ bench: static ## run the Go benchmarks, and compare the policy engine with Pacem
 	$(GO) run ./bench -crm bin/crm $(BENCHFLAGS)
 	$(GO) test -run '^$$' -bench . -benchmem ./policy/... ./crm/state/... ./membership/...
 
-sizes: build ## measure overhead by number of resources, for docs/measurements.md; needs root
+measurements: static bin/etcd ## rewrite the tables of docs/measurements.md; takes 20 minutes; needs root on an idle Debian machine
+	@$(INSTALL) e2e
+	$(GO) run ./bench/measurements $(MEASUREFLAGS)
+
+# The etcd server that the store is compared with: the version in go.mod, or a copy of ETCD=PATH.
+# The server's command needs modules that go.mod lacks, so they are added to a copy of that file.
+bin/etcd: go.mod $(if $(ETCD),static)
+ifdef ETCD
+	cp $(ETCD) $@
+else
+	mkdir -p bin && cp go.mod $@.mod && cp go.sum $@.sum
+	$(GO) build -modfile=$@.mod -mod=mod -o $@ go.etcd.io/etcd/server/v3
+endif
+
+sizes: build ## measure overhead by number of resources; needs root
 	./bench/sizes bin/crm
 
-scale: static ## measure traffic and CPU time by number of nodes, for docs/measurements.md; needs root
+scale: static ## measure traffic and CPU time by number of nodes; needs root
 	$(GO) run ./bench/scale -crm bin/crm $(SCALEFLAGS)
 
-failover: static ## compare database failover times with other managers, for docs/measurements.md; needs root on Debian
+failover: static ## compare database failover times with other managers; needs root on Debian
 	@$(INSTALL) e2e
 	$(GO) run ./bench/failover -crm bin/crm $(FAILOVERFLAGS)
 
-store: static ## benchmark the key-value store against etcd and ZooKeeper, for docs/measurements.md
+store: static ## benchmark the key-value store against etcd and ZooKeeper
 	$(GO) run ./bench/store -crm bin/crm $(STOREFLAGS)
 
 adopt: static ## test a live migration from Debian's Pacemaker to Holdfast and back; needs root on Debian

@@ -13,7 +13,7 @@ import (
 	"github.com/holdfast-ha/holdfast/internal/testenv"
 )
 
-// The tests of this file give the figures of docs/measurements.md.
+// The tests of this file give the figures of docs/reference/load-balancing.md.
 func measuring(t *testing.T) *network {
 	if !full {
 		t.Skip("left out: a measurement, for HOLDFAST_ACCEPTANCE=full")

@@ -11,7 +11,7 @@ import (
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
-// What a cluster may be asked to bear: docs/measurements.md has the figures behind it.
+// What a cluster may be asked to bear: docs/reference/limits.md and docs/dev/scale.md have the figures behind it.
 const (
 	maxDocuments = 1000
 	maxResources = 10000

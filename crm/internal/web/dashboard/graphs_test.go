@@ -199,7 +199,7 @@ func TestARemedyIsAButtonOnlyForWhoMayUseIt(t *testing.T) {
 	}
 }
 
-// BenchmarkGraphs gives the figures in docs/measurements.md: the server's time for a page, without that of the nodes' disks.
+// BenchmarkGraphs measures the server's time for a page, without that of the nodes' disks.
 func BenchmarkGraphs(b *testing.B) {
 	c := newCluster(b, 100)
 	var parts []string

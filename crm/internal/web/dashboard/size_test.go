@@ -32,7 +32,7 @@ func processorTime() time.Duration {
 	return time.Duration(u.Utime.Nano() + u.Stime.Nano())
 }
 
-// BenchmarkLargeCluster gives the figures in docs/measurements.md. Run it with -benchtime 5x.
+// BenchmarkLargeCluster measures the dashboard with 100 nodes and 2,000 resources. Run it with -benchtime 5x.
 func BenchmarkLargeCluster(b *testing.B) {
 	c, address := largeCluster(b)
 	on := false
