@@ -61,9 +61,8 @@ func (d *Daemon) newServices() {
 	checker := func() precheck.Machine { return d.cfg.machine(d.name, d.agents.Lookup) }
 	d.files = fleetservice.NewFiles(node, d.cfg.delivery(d.name), d.secret, d.Cluster, d.peer, d.proposeOnce)
 	d.jobs = &jobservice.Service{
-		HoldLease: d.lease.hold,
-		Node:      node, StateDir: d.cfg.StateDir, RunDir: d.cfg.RunDir, Secret: d.secret, Leadership: d.led.Load,
-		Order: d.order, Peer: d.peer, ProposeWithRetry: d.proposeWithRetry,
+		Node: node, StateDir: d.cfg.StateDir, RunDir: d.cfg.RunDir, Secret: d.secret, Leadership: d.led.Load,
+		Order: d.order, Peer: d.peer, ProposeWithRetry: d.proposeWithRetry, HoldLease: d.lease.hold,
 	}
 	d.rolls = &fleetservice.Rolls{
 		Node: node, StateDir: d.cfg.StateDir, RunDir: d.cfg.RunDir, Cluster: d.Cluster, Leadership: d.led.Load,

@@ -1,7 +1,7 @@
 // Package precheck verifies, before a change is applied, that the nodes can run the affected resources.
 //
 // A [Round] is the set of checks for one change. [Changes] creates a Round for a new configuration, [Arrivals.Place]
-// for resources that move to a node, and [Arriving] for a load balancer that moves. Each node runs its checks
+// for resources that move to a node, and lbcheck.Arriving for a load balancer that moves. Each node runs its checks
 // with [Machine.Answer], and the caller passes the responses to [Round.Take].
 //
 // Each check is a [Question] sent to a node, and each problem is reported as a finding (a diagnostic). Nodes

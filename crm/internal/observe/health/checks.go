@@ -18,7 +18,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/state"
 )
 
-// checks is the one table. Findings of one level are listed in this order, so the gravest checks come first.
+// checks lists all health checks. Findings of one level are listed in this order, so the gravest checks come first.
 var checks = []func(*report.Builder){
 	wrongDevices,
 	quorum,

@@ -6,4 +6,5 @@
 // determine the cluster's overall health. 'crm doctor' and the dashboard select findings by code and subject.
 //
 // To add a check, write a function, list it in checks.go, and define its code and explanation in codes.go.
+// The checks of an optional feature and their codes are in its own package, such as lbhealth.
 package health
