@@ -293,7 +293,11 @@ func (l *listing) alerts() {
 		o := l.add("acl_role", r.Name, r.Pos)
 		roleArguments(&r).list(o, "")
 		for _, p := range r.Permissions {
-			o.arg("permission."+p.Kind, strings.TrimSpace(p.XPath+p.Reference+p.ObjectType+" "+p.Attribute))
+			subject := p.XPath + p.Reference
+			if p.ObjectType != "" {
+				subject = "every " + p.ObjectType
+			}
+			o.arg("permission."+p.Kind, strings.TrimSpace(subject+" "+p.Attribute))
 			permissionArguments(&p).list(o, "permission."+p.Kind+".")
 		}
 	}

@@ -48,7 +48,7 @@ func (c *cluster) boots() map[string]uint64 {
 	return boots
 }
 
-// upgradeBy rolls one of the commands of docs/install.md.
+// upgradeBy rolls one of the commands of docs/upgrading.md.
 func (c *cluster) upgradeBy(file, command string) {
 	c.t.Helper()
 	c.untouched("the upgrade", func() {
@@ -108,7 +108,7 @@ func TestRollUpgradesAndReboots(t *testing.T) {
 	c.awaitOn(began, time.Minute)
 	c.await("all vote", time.Minute, c.whole)
 	mustExec(t, c.lab, "n1", "sh", "-c", "cp /usr/local/bin/crm /root/crm-new && echo new >>/root/crm-new")
-	manual, err := os.ReadFile("../../docs/install.md")
+	manual, err := os.ReadFile("../../docs/upgrading.md")
 	c.must(err)
 	command := regexp.MustCompile(`crm roll --with crm-new -- '([^']+)'`).FindSubmatch(manual)
 	if command == nil {

@@ -26,7 +26,7 @@ const (
 	ticketFormat = 10 // adds tickets, sites, store users, and the agents mysql and redis
 )
 
-// The steps of docs/install.md for one node.
+// The steps of docs/upgrading.md for one node.
 const (
 	intoPlace    = "/usr/local/bin/crm.next && mv /usr/local/bin/crm.next /usr/local/bin/crm"
 	upgradeSteps = "install -m 755 /opt/crm-new " + intoPlace + " && systemctl kill --kill-who=main --signal=KILL holdfast"

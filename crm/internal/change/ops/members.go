@@ -102,7 +102,7 @@ func OpenAudit(b backend.Backend, log hclog.Logger) *refusals.Book {
 func (r *Request) AllRefusals() (*apitypes.Refusals, error) {
 	ctx, cancel := context.WithTimeout(r.Ctx, ailmentsLimit)
 	defer cancel()
-	out := &apitypes.Refusals{Refusals: r.book.All(), Missing: map[string]string{}}
+	out := &apitypes.Refusals{Refusals: r.Trail.Book.All(), Missing: map[string]string{}}
 	others := backend.ServicesOf(r.Backend).Audit
 	var mu sync.Mutex
 	var asked sync.WaitGroup

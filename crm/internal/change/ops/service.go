@@ -37,7 +37,6 @@ type Service struct {
 
 	Backend backend.Extended
 	Log     hclog.Logger
-	book    *refusals.Book
 	ended   <-chan struct{}
 
 	before      follow.Baselines
@@ -52,7 +51,7 @@ type Service struct {
 // New makes the service of a node. Waits end when ended is closed.
 func New(b backend.Extended, log hclog.Logger, book *refusals.Book, ended <-chan struct{}) *Service {
 	trail := &audit.Trail{Node: b.Self(), Book: book, Log: log, Propose: b.Propose}
-	return &Service{Catalog: backend.NewCatalog(b.Agents()), Trail: trail, Backend: b, Log: log, book: book, ended: ended, changing: make(chan struct{}, maxChanges), RunRequests: make(chan struct{}, maxAsking)}
+	return &Service{Catalog: backend.NewCatalog(b.Agents()), Trail: trail, Backend: b, Log: log, ended: ended, changing: make(chan struct{}, maxChanges), RunRequests: make(chan struct{}, maxAsking)}
 }
 
 // Close drops the changes of attributes whose delay is not over.

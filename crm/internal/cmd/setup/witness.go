@@ -27,7 +27,7 @@ func Witness(app *console.App) *cobra.Command {
 		newWitnessJoin(app), newWitnessList(app), newWitnessLeave(app), newWitnessRun(app))
 	cmd.Long = `Use this machine as a quorum witness for other clusters. When a cluster of two or four nodes
 splits in half, it needs a tie-breaker to decide which half continues. A witness runs no
-resources; it needs a few megabytes for each cluster, and an address that all nodes
+resources; it needs 32 MB of disk space for each cluster, and an address that all nodes
 of the cluster can reach.`
 	cmd.Example = "  echo 1-prod-8f3k… | crm witness join -\n  crm witness list"
 	return cmd

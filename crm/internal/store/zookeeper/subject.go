@@ -22,7 +22,7 @@ type attributeSET []struct {
 }
 
 // distinguishedName formats a subject as Java does, because imported ACLs contain that form. Go's own form reorders
-// the attributes, lacks two keywords, and encodes the other values anew.
+// the attributes, lacks two keywords, and encodes the other values again.
 func distinguishedName(cert *x509.Certificate) string {
 	var components []attributeSET
 	_, _ = asn1.Unmarshal(cert.RawSubject, &components) // the handshake has parsed the subject

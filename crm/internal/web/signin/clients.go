@@ -13,11 +13,6 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/store/etcd"
 )
 
-// ServerCertificate returns the node's certificate for a handshake at a port for applications.
-func (s *Server) ServerCertificate(hello *tls.ClientHelloInfo) (tls.Certificate, error) {
-	return s.serverCertificate(hello)
-}
-
 // PersonOf returns the holder of a certificate and the name to which it was issued, or an error if it is not valid now.
 func (s *Server) PersonOf(ctx context.Context, cert *x509.Certificate) (p api.Person, name string, err error) {
 	c, err := s.byCertificate(ctx, cert)

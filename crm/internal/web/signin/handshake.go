@@ -49,7 +49,7 @@ func (s *Server) TLS(hello *tls.ClientHelloInfo) (*tls.Config, error) {
 	if s.cfg.Cluster.State().Config.Cluster.NoRemoteAccess {
 		return nil, errors.New("remote-access is off")
 	}
-	cert, err := s.serverCertificate(hello)
+	cert, err := s.ServerCertificate(hello)
 	if err != nil {
 		return nil, err
 	}
@@ -67,9 +67,10 @@ func (s *Server) TLS(hello *tls.ClientHelloInfo) (*tls.Config, error) {
 	}, nil
 }
 
-// serverCertificate prefers the site's certificate where that covers what was dialled.
+// ServerCertificate returns the node's certificate for a handshake.
+// It prefers the site's certificate where that covers what was dialled.
 // A name that is not the cluster's gets the certificate of the address.
-func (s *Server) serverCertificate(hello *tls.ClientHelloInfo) (tls.Certificate, error) {
+func (s *Server) ServerCertificate(hello *tls.ClientHelloInfo) (tls.Certificate, error) {
 	name, address := strings.ToLower(hello.ServerName), hostOf(hello.Conn.LocalAddr().String())
 	if name == api.ServerName {
 		return s.ownCertificate(name)

@@ -24,7 +24,7 @@ var advice = []struct{ keywords, text, write string }{
 		"notify_up notify_down quorum_up quorum_down notify_fifo notify_fifo_script vrrp_notify_fifo vrrp_notify_fifo_script lvs_notify_fifo lvs_notify_fifo_script",
 		"use an alert to call the script, which then receives CRM_alert_* environment variables instead of arguments", `alert "script" "NAME" { path = "/PATH" }`,
 	},
-	{"lvs_sync_daemon lvs_sync_daemon_interface", "the connections of a virtual server are no longer synchronized to other nodes, so they are lost whenever the virtual server moves", ""},
+	{"lvs_sync_daemon lvs_sync_daemon_interface", "the connections of a virtual server are no longer synchronized to other nodes, so its return path decides whether they survive a move", ""},
 	{"preempt_delay", "the addresses return to the preferred node as soon as it is ready. To keep them where they are, add to the group", "meta { resource-stickiness = 1000 }"},
 	{"vrrp_strict strict_mode no_accept", "packets sent to the virtual addresses are always accepted; use a firewall to block them", ""},
 	{"digest", "checks cannot compare digests. Specify a text that the page contains", `body = "TEXT"`},
