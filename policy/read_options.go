@@ -37,8 +37,8 @@ func (m *model) readOptions() {
 	o := &m.opt
 	o.symmetric = p.flag("symmetric-cluster", "", true)
 	o.fencing = p.flag("fencing-enabled", "stonith-enabled", true)
-	o.fencingAction = p.word("fencing-action", "stonith-action", "reboot", "off")
-	if v := table["fencing-action"] + table["stonith-action"]; v == "poweroff" {
+	o.fencingAction = p.word("fencing-action", "stonith-action", "reboot", "off", "poweroff")
+	if o.fencingAction == "poweroff" {
 		o.fencingAction = TaskOff
 	}
 	o.startupFencing = o.fencing && p.flag("startup-fencing", "", true)
