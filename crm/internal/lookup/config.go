@@ -13,8 +13,8 @@ import (
 // Touches says whether what is set for a resource counts for any of the parts: they are within
 // it, or it is one of them.
 func Touches(c *policy.Config, name string, parts map[string]bool) bool {
-	for part := range state.Descendants(state.FindResource(c, name)) {
-		if parts[part] {
+	for part := range static.Parts(state.FindResource(c, name)) {
+		if parts[part.ID] {
 			return true
 		}
 	}

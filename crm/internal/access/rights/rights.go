@@ -3,6 +3,7 @@ package rights
 import (
 	"slices"
 
+	"github.com/holdfast-ha/holdfast/crm/internal/language/static"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -74,16 +75,13 @@ func Operating(names []string, c *policy.Config) Grant {
 	found := slices.DeleteFunc(slices.Clone(names), func(name string) bool { // jobs are not in c
 		return slices.ContainsFunc(c.Tags, func(t policy.Tag) bool { return t.ID == name })
 	})
-	var walk func(list []policy.Resource, inside bool)
-	walk = func(list []policy.Resource, inside bool) {
-		for _, r := range list {
-			if inside || named[r.ID] {
-				found = append(found, r.ID)
+	for r := range static.All(c.Resources) {
+		if named[r.ID] {
+			for part := range static.Parts(r) {
+				found = append(found, part.ID)
 			}
-			walk(r.Children, inside || named[r.ID])
 		}
 	}
-	walk(c.Resources, false)
 	return Grant{Role: Look, Resources: union(found, nil)}
 }
 

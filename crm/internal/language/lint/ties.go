@@ -32,20 +32,15 @@ func (c *config) ties() *ties {
 	}
 	t := &ties{place: unions{}, order: unions{}, member: map[string]int{}, apart: map[[2]string]bool{}}
 	top := map[string]string{}
-	var walk func(r policy.Resource, outermost string)
-	walk = func(r policy.Resource, outermost string) {
-		top[r.ID] = outermost
+	for r := range static.All(c.Config.Resources) {
+		top[r.ID] = c.tops[r.ID].ID
 		for i, child := range r.Children {
 			if r.Kind == policy.Group {
 				t.member[child.ID] = i + 1
 			}
 			t.place.join(r.ID, child.ID)
 			t.order.join(r.ID, child.ID)
-			walk(child, outermost)
 		}
-	}
-	for _, r := range c.Config.Resources {
-		walk(r, r.ID)
 	}
 	tags := map[string][]string{}
 	for _, tag := range c.Config.Tags {
