@@ -31,7 +31,7 @@ var themes = []theme{
 		"needed $m", "leader $m", "fence $m", "fence-fails $m", "no-quorum", "stop $t; step",
 	}, "remaining:n2"},
 	{[]string{"touchy mail", "touchy web cache"}, []string{"fails start touchy *; dies touchy n2; settle", "fails start touchy $m; move touchy $m; settle"}, "retries"},
-	{[]string{"web proxy", "db writer", "cache app", "vm web", "web report db", "store front"}, []string{
+	{[]string{"web proxy", "db writer", "cache app", "vm web", "web report db", "store front", "web rival mail"}, []string{
 		"doubt power $n; change", "doubt power $n; restart $r", "doubt power $m; move $t $m", "doubt power $m; doubt power $o", "stop power; step", "unmanage power",
 		"fails start power *; dies power n1; settle", "fails start power $m 5; fails start power $o 5; prefer power $m; prefer power $o; settle", "restart power; change",
 		"restart power; standby $n", "restart power; leave $n", "ban power $n; standby $m $o; settle", "restart power; step; begin", "maintenance", "maintenance power",
@@ -62,9 +62,9 @@ var themes = []theme{
 		"delivered $m", "delivered $m unusable /etc/web.conf; restart web", "delivered $m unusable /etc/cache.conf; restart cache", "delivered $n outdated /etc/web.conf; dies $r $n",
 		"delivered $m unusable /etc/cache.conf; dies cache $m", "delivered $m outdated /etc/other",
 	}, ""},
-	{[]string{"front heir", "front heir archive web"}, []string{
+	{[]string{"front heir", "front heir archive web", "front heir cache db"}, []string{
 		"set ip ip 192.0.2.12/24; set heir ip 192.0.2.10/24", "unmanage ip", "set ip ip 192.0.2.11/24; set heir ip 192.0.2.10/24", "found ip $m; found nginx $m; step",
-		"found $p $m; step", "found nginx $m; step", "reports $m mounted-aside $p /mnt; restart $p",
+		"found $p $m; step", "found nginx $m; step", "meta $t requires quorum; found $r $m; step", "reports $m mounted-aside $p /mnt; restart $p",
 	}, "related:ip"},
 	{[]string{"web mail", "web cache", "web db"}, []string{
 		"fails start proxy *; add proxy; settle", "fails start rival *; add rival; step; step; step; step", "fails start rival $m; add rival; settle", "add report", "drop", "drop",
