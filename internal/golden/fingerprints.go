@@ -42,7 +42,7 @@ func Fingerprints(t *testing.T, path string, cases int, parts []string, run func
 		line := fmt.Sprintf("%d-%d %08x\n", first, first+casesPerLine-1, sums)
 		if !*rewrite && directory == "" && !strings.Contains(string(recorded), line) {
 			t.Fatalf("%s lacks this line for %v:\n%sTo see what has changed, run the test with HOLDFAST_GENERATED=DIRECTORY before and after "+
-				"your change, and compare the directories. -rewrite accepts the change.", path, parts, line)
+				"your change,\nand compare the directories. -rewrite accepts the change.", path, parts, line)
 		}
 		all.WriteString(line)
 	}

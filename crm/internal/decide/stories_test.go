@@ -72,7 +72,8 @@ var views = map[string]func(r *report, argument string){
 	"exposure": func(r *report, _ string) {
 		nodes := mapkeys.Sorted(r.s.Nodes)
 		for _, e := range r.d.Exposed(nodes) {
-			r.say("exposed:", e.Text)
+			r.list("exposed:", e.Nodes)
+			r.say(" ", e.Text)
 		}
 		for _, e := range r.d.NotYetProtected(nodes) {
 			r.say("not yet protected:", e.Nodes, "by", e.Devices)
