@@ -18,17 +18,22 @@ func HoldsData(r policy.Resource) bool {
 }
 
 // requiresOnly reports whether a resource holds no data, and each of its primitives has one of the given values of
-// the meta-attribute requires. A value that a rule can change never qualifies.
-func (v *View) requiresOnly(top *policy.Resource, values ...string) bool {
-	for r := range Parts(top) {
-		if a := v.Meta(r, "requires"); r.Kind == policy.Primitive && (a.Varies() || !a.MayBe(values...)) {
-			return false
-		}
-		if r = Expanded(r, v.config); r.Class == FenceClass || r.Kind == policy.Bundle || HoldsData(*r) || v.Promotable(r) {
+// the meta-attribute requires. A value that a rule can change never qualifies. outers is the path of the parent.
+func (v *View) requiresOnly(outers []*policy.Resource, r *policy.Resource, values ...string) bool {
+	var buffer [maxDepth]*policy.Resource
+	path := append(append(buffer[:0], outers...), r)
+	if r.Kind == policy.Primitive {
+		if a := v.metaAt(path, "requires"); a.Varies() || !a.MayBe(values...) {
 			return false
 		}
 	}
-	return true
+	for i := range r.Children {
+		if !v.requiresOnly(path, &r.Children[i], values...) {
+			return false
+		}
+	}
+	r = Expanded(r, v.config)
+	return r.Class != FenceClass && r.Kind != policy.Bundle && !HoldsData(*r) && !v.Promotable(r)
 }
 
 // FencingUnneeded reports whether a configuration has resources, none of which waits for fencing, and has neither a
@@ -36,7 +41,7 @@ func (v *View) requiresOnly(top *policy.Resource, values ...string) bool {
 func FencingUnneeded(c *policy.Config) bool {
 	view := Read(c)
 	for i := range c.Resources {
-		if !view.requiresOnly(&c.Resources[i], "nothing", "quorum") {
+		if !view.requiresOnly(nil, &c.Resources[i], "nothing", "quorum") {
 			return false
 		}
 	}
@@ -48,9 +53,13 @@ func FencingUnneeded(c *policy.Config) bool {
 // Invariant: such a resource, and everything tied to it, has requires = "nothing", holds no data and needs no ticket.
 // It either runs on every node, or is tied to an address, for which the network can choose one node.
 func Standalone(c *policy.Config) []policy.Resource {
-	view := Read(c)
-	declared := func(r policy.Resource) bool { return view.requiresOnly(&r, "nothing") }
-	if !slices.ContainsFunc(c.Resources, declared) {
+	view, declared := Read(c), map[string]bool{}
+	for i := range c.Resources {
+		if r := &c.Resources[i]; view.requiresOnly(nil, r, "nothing") {
+			declared[r.ID] = true
+		}
+	}
+	if len(declared) == 0 {
 		return nil
 	}
 	sets := Related(c, false)
@@ -63,7 +72,7 @@ func Standalone(c *policy.Config) []policy.Resource {
 	}
 	for _, r := range c.Resources {
 		_, limited := Value(r.Meta, "clone-max")
-		if set := sets.Find(r.ID); !declared(r) || limited || True(r.Meta, "globally-unique") || r.Kind != policy.Clone && !addressed[set] {
+		if set := sets.Find(r.ID); !declared[r.ID] || limited || True(r.Meta, "globally-unique") || r.Kind != policy.Clone && !addressed[set] {
 			excluded[set] = true
 		}
 	}

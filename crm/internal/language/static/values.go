@@ -134,8 +134,14 @@ func parseISODuration(s string) (time.Duration, error) {
 // InheritedMeta returns the [View.Meta] of each resource while no rule holds.
 func InheritedMeta(c *policy.Config, name string) map[string]string {
 	view, values := Read(c), map[string]string{}
-	for r := range All(c.Resources) {
-		values[r.ID] = view.Meta(r, name).Text
+	var visit func(outers []*policy.Resource, list []policy.Resource)
+	visit = func(outers []*policy.Resource, list []policy.Resource) {
+		for i := range list {
+			path := append(outers, &list[i])
+			values[list[i].ID] = view.metaAt(path, name).Text
+			visit(path, list[i].Children)
+		}
 	}
+	visit(make([]*policy.Resource, 0, maxDepth), c.Resources)
 	return values
 }

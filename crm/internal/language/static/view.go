@@ -39,8 +39,14 @@ func (v *View) Parent(r *policy.Resource) *policy.Resource {
 }
 
 // Path returns a resource and the resources that contain it, the outermost first. It is empty for an unknown name.
-func (v *View) Path(name string) (path []*policy.Resource) {
-	for r := v.Resource(name); r != nil; r = v.Parent(r) {
+func (v *View) Path(name string) []*policy.Resource { return v.pathTo(nil, v.Resource(name)) }
+
+// maxDepth is the length of the longest valid path: a clone, a group and a primitive.
+const maxDepth = 3
+
+// pathTo appends the path of a resource to an empty slice.
+func (v *View) pathTo(path []*policy.Resource, r *policy.Resource) []*policy.Resource {
+	for ; r != nil; r = v.Parent(r) {
 		path = append(path, r)
 	}
 	slices.Reverse(path)
@@ -77,13 +83,20 @@ func (v *View) OwnMeta(r *policy.Resource, name string) (a Answer) {
 
 // Meta returns the [View.OwnMeta] of a resource, or else of the nearest resource that contains it, or else the default.
 func (v *View) Meta(r *policy.Resource, name string) Answer {
-	a, parent := v.OwnMeta(r, name), v.Parent(r)
-	for outer := parent; outer != nil; outer = v.Parent(outer) {
+	var buffer [maxDepth]*policy.Resource
+	return v.metaAt(v.pathTo(buffer[:0], r), name)
+}
+
+// metaAt is [View.Meta] for the last resource of a path. It needs no index.
+func (v *View) metaAt(path []*policy.Resource, name string) Answer {
+	r, outers := path[len(path)-1], path[:len(path)-1]
+	a := v.OwnMeta(r, name)
+	for _, outer := range slices.Backward(outers) {
 		a.inherit(v.OwnMeta(outer, name))
 	}
 	merge(&a, v, name, "", v.config.ResourceDefaults)
-	if parent != nil && a.Given && !a.settled { // a "#default" under a rule about the agent resets only the primitive
-		a.inherit(v.Meta(parent, name))
+	if len(outers) > 0 && a.Given && !a.settled { // a "#default" under a rule about the agent resets only the primitive
+		a.inherit(v.metaAt(outers, name))
 	}
 	return a
 }
