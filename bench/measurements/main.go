@@ -26,7 +26,7 @@ type section struct {
 var sections = []section{
 	{"address", "address -planned 0 -setups keepalived,holdfast,holdfast-slow,holdfast-pair,holdfast-pair-plain", 3},
 	{"postgresql", "failover -setups holdfast,pacemaker,patroni", 3},
-	{"redis", "failover -setups redis,sentinel", 3},
+	{"redis", "failover -setups redis", 3},
 	{"store", "store -etcd bin/etcd", 5},
 	{"balancer", "balance", 5},
 }
