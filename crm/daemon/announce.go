@@ -10,6 +10,7 @@ import (
 	"github.com/holdfast-ha/holdfast/agents/vip"
 	"github.com/holdfast-ha/holdfast/crm/internal/node/local"
 	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/internal/sleep"
 	"github.com/holdfast-ha/holdfast/membership"
 	"github.com/holdfast-ha/holdfast/membership/core"
 	"github.com/holdfast-ha/holdfast/policy"
@@ -64,10 +65,7 @@ func (s *addressService) announceAfterDoubts(ctx context.Context) {
 		if ended {
 			s.announce(ctx)
 		}
-		select { // with thousands of addresses, a look at each entry would cost more than the entries
-		case <-ctx.Done():
-		case <-time.After(min(50*took, time.Second)):
-		}
+		_ = sleep.For(ctx, min(50*took, time.Second)) // with thousands of addresses, a look at each entry would cost more than the entries
 		select {
 		case <-ctx.Done():
 			return

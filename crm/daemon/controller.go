@@ -10,6 +10,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/node/fenceloop"
 	"github.com/holdfast-ha/holdfast/crm/internal/node/local"
 	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/internal/sleep"
 	"github.com/holdfast-ha/holdfast/membership/core"
 )
 
@@ -98,10 +99,7 @@ func gather(ctx context.Context, took time.Duration) {
 	if took < quick {
 		return
 	}
-	select {
-	case <-time.After(min(2*took, longest)):
-	case <-ctx.Done():
-	}
+	_ = sleep.For(ctx, min(2*took, longest))
 }
 
 // drainAnswers collects the other answers that have arrived, so that one decision sees them all.
@@ -135,10 +133,7 @@ func (d *Daemon) becomeLeader(ctx context.Context, term uint64, leads chan<- uin
 			}
 			return
 		}
-		select { // the view may lag behind what the barrier knows
-		case <-time.After(50 * time.Millisecond):
-		case <-ctx.Done():
-		}
+		_ = sleep.For(ctx, 50*time.Millisecond) // the view may lag behind what the barrier knows
 	}
 }
 

@@ -11,6 +11,7 @@ import (
 	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 	"github.com/holdfast-ha/holdfast/internal/panics"
 	"github.com/holdfast-ha/holdfast/internal/plain"
+	"github.com/holdfast-ha/holdfast/internal/sleep"
 )
 
 // defects are the panics that this daemon has survived. The state is the same on all nodes and after every
@@ -78,9 +79,7 @@ func (d *defects) supervise(ctx context.Context, loop func(context.Context)) {
 			return
 		}
 		cancel()
-		select {
-		case <-time.After(pause):
-		case <-ctx.Done():
+		if sleep.For(ctx, pause) != nil {
 			return
 		}
 	}

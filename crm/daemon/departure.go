@@ -14,6 +14,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/fencing/sbd"
 	"github.com/holdfast-ha/holdfast/internal/durable"
+	"github.com/holdfast-ha/holdfast/internal/sleep"
 )
 
 // An only voter that has rebooted must know that its former voters are not running the cluster (rule R6 in
@@ -91,9 +92,7 @@ func (d *Daemon) clearDeparture(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, departureWait)
 	defer cancel()
 	for err = p.set(false); err != nil; err = p.set(false) {
-		select {
-		case <-time.After(time.Second):
-		case <-ctx.Done():
+		if sleep.For(ctx, time.Second) != nil {
 			return fmt.Errorf("this node cannot return without its SBD disks; if the cluster no longer uses them, remove %s: %w", file, err)
 		}
 	}
@@ -115,9 +114,7 @@ func (d *Daemon) awaited() (names []string) {
 func (d *Daemon) excuseDeparted(ctx context.Context) {
 	unmarked := func(node string) bool { return !d.departureOf(node).isMarked() }
 	for waiting := true; waiting; waiting = d.member.View().Waiting {
-		select {
-		case <-time.After(time.Second):
-		case <-ctx.Done():
+		if sleep.For(ctx, time.Second) != nil {
 			return
 		}
 		names := d.awaited()

@@ -9,6 +9,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/service/drbd"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/internal/program"
+	"github.com/holdfast-ha/holdfast/internal/sleep"
 )
 
 const drbdInterval = 5 * time.Second
@@ -38,10 +39,8 @@ func (c databaseCluster) reportDRBD(ctx context.Context) {
 				}
 			}
 		}
-		select {
-		case <-ctx.Done():
+		if sleep.For(ctx, drbdInterval) != nil {
 			return
-		case <-time.After(drbdInterval):
 		}
 	}
 }

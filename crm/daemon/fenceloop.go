@@ -16,6 +16,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/node/fenceloop"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/fencing"
+	"github.com/holdfast-ha/holdfast/internal/sleep"
 	"github.com/holdfast-ha/holdfast/membership/core"
 )
 
@@ -115,10 +116,7 @@ func (f *fenceDriver) perform(ctx context.Context, running fenceRequest, request
 	done := fenceloop.Done{ID: running.id}
 	switch r := request.(type) {
 	case fenceloop.Sleep:
-		select {
-		case <-time.After(r.For):
-		case <-ctx.Done():
-		}
+		_ = sleep.For(ctx, r.For)
 	case fenceloop.LearnDevices:
 		done.Devices = f.learnDevices(ctx, r.State, r.Target)
 	case fenceloop.Fence:

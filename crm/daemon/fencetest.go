@@ -13,6 +13,7 @@ import (
 	"github.com/holdfast-ha/holdfast/fencing"
 	"github.com/holdfast-ha/holdfast/fencing/executor"
 	"github.com/holdfast-ha/holdfast/internal/lists"
+	"github.com/holdfast-ha/holdfast/internal/sleep"
 )
 
 // runFenceTests answers the tests that wait for this node: would its devices
@@ -102,9 +103,7 @@ func (d *Daemon) judgeAnswer(s *state.State, target string, f executor.Finding) 
 // rightly called off.
 func (d *Daemon) runsOn(ctx context.Context, n *state.Node) bool {
 	said := time.Now()
-	select {
-	case <-time.After(2 * alive):
-	case <-ctx.Done():
+	if sleep.For(ctx, 2*alive) != nil {
 		return false
 	}
 	beat := fenceloop.Heartbeat(d.machine.State(), d.member.View(), n.Name)

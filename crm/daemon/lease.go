@@ -12,6 +12,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/fencing/sbd"
 	"github.com/holdfast-ha/holdfast/fencing/watcher"
+	"github.com/holdfast-ha/holdfast/internal/sleep"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -53,9 +54,7 @@ func (l *watchdogLease) hold(ctx context.Context) (release func(), ok bool) {
 		if l.with(func(k *lease.Keeper) { ok = k.Hold(l.state()) }); ok {
 			return func() { l.with((*lease.Keeper).Release) }, true
 		}
-		select {
-		case <-time.After(leasePoll):
-		case <-ctx.Done():
+		if sleep.For(ctx, leasePoll) != nil {
 			return nil, false
 		}
 	}
@@ -101,9 +100,7 @@ func (c databaseCluster) whileLeased(ctx context.Context) (context.Context, cont
 	go func() {
 		defer cancel()
 		for !c.mustNotWait() {
-			select {
-			case <-time.After(leaseTick):
-			case <-ctx.Done():
+			if sleep.For(ctx, leaseTick) != nil {
 				return
 			}
 		}

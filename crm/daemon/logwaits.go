@@ -4,6 +4,8 @@ import (
 	"context"
 	"sync"
 	"time"
+
+	"github.com/holdfast-ha/holdfast/internal/sleep"
 )
 
 // longLogWait is the time after which a request to the log counts as held up.
@@ -50,9 +52,7 @@ func (w *logWaits) Since(t time.Time) bool {
 
 func (w *logWaits) Await(ctx context.Context) {
 	for w.barrier(ctx) != nil {
-		select {
-		case <-time.After(longLogWait):
-		case <-ctx.Done():
+		if sleep.For(ctx, longLogWait) != nil {
 			return
 		}
 	}

@@ -10,6 +10,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/node/local"
 	"github.com/holdfast-ha/holdfast/crm/internal/service/lb/lbservice"
 	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/internal/sleep"
 	"github.com/holdfast-ha/holdfast/membership/core"
 )
 
@@ -61,9 +62,7 @@ func (d *Daemon) proposeWithRetry(ctx context.Context, cmd state.Command) error 
 			}
 			return nil
 		}
-		select {
-		case <-time.After(pause):
-		case <-ctx.Done():
+		if sleep.For(ctx, pause) != nil {
 			return errors.Join(ctx.Err(), err)
 		}
 	}

@@ -11,6 +11,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
 	"github.com/holdfast-ha/holdfast/crm/internal/node/machineid"
 	"github.com/holdfast-ha/holdfast/internal/reserve"
+	"github.com/holdfast-ha/holdfast/internal/sleep"
 )
 
 // checkMachine refuses a state directory that was copied from another machine. The first start records the machine.
@@ -40,8 +41,5 @@ func noteStart(ctx context.Context, cfg Config, failure error) {
 		_ = os.WriteFile(file, []byte(failure.Error()), 0o600) // the log has it too
 		return
 	}
-	select {
-	case <-time.After(failedStartPause):
-	case <-ctx.Done():
-	}
+	_ = sleep.For(ctx, failedStartPause)
 }

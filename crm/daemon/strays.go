@@ -20,6 +20,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/service/lb/lbservice"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/internal/plain"
+	"github.com/holdfast-ha/holdfast/internal/sleep"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -297,10 +298,7 @@ func (s *scanService) lookAtDisks(ctx context.Context, disks []policy.Action) {
 		s.lookForStray(ctx, &disks[i], true)
 	}
 	s.publishFaults(ctx)
-	select {
-	case <-ctx.Done():
-	case <-time.After(diskPause):
-	}
+	_ = sleep.For(ctx, diskPause)
 }
 
 // foundAside notes what a probe or a refused start has found. It is published with that result.

@@ -13,6 +13,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/node/lease"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/fencing/watcher"
+	"github.com/holdfast-ha/holdfast/internal/sleep"
 	"github.com/holdfast-ha/holdfast/membership/core"
 )
 
@@ -105,10 +106,7 @@ func (d *Daemon) startPromise(ctx context.Context, leave chan<- bool) (machine w
 				leave <- true
 				return
 			}
-			select {
-			case <-time.After(time.Second):
-			case <-ctx.Done():
-			}
+			_ = sleep.For(ctx, time.Second)
 		}
 	}()
 	return armReporter{d.cfg.Machine, armed, d.lease}, func() { close(over) }, func() { stop(); <-done }

@@ -7,6 +7,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/fencing/watcher"
+	"github.com/holdfast-ha/holdfast/internal/sleep"
 	"github.com/holdfast-ha/holdfast/membership"
 )
 
@@ -32,9 +33,7 @@ func bridgeWatchdog(ctx context.Context, d *Daemon, member membership.Config) (s
 	running.Go(func() {
 		ctx, cancel := context.WithDeadline(ctx, member.Voice.Deadline())
 		defer cancel()
-		select {
-		case <-ctx.Done():
-		case <-time.After(slowStart):
+		if sleep.For(ctx, slowStart) == nil {
 			if err := watcher.Run(ctx, cfg, nil); err != nil && ctx.Err() == nil {
 				d.log.Error("cannot feed the watchdog while the Raft log is being opened", "error", err)
 			}

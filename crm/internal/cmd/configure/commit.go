@@ -16,6 +16,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/submit"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/internal/plain"
+	"github.com/holdfast-ha/holdfast/internal/sleep"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -208,7 +209,7 @@ func Redo(ctx context.Context, a *console.App, change func() error) error {
 		if err := change(); !errors.Is(err, errOvertaken) {
 			return err
 		}
-		if !console.Sleep(ctx, rand.N(time.Duration(try)*20*time.Millisecond)) {
+		if sleep.For(ctx, rand.N(time.Duration(try)*20*time.Millisecond)) != nil {
 			return ctx.Err()
 		}
 	}

@@ -14,6 +14,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/exit"
 	"github.com/holdfast-ha/holdfast/crm/internal/node/nodelog"
 	"github.com/holdfast-ha/holdfast/fencing"
+	"github.com/holdfast-ha/holdfast/internal/sleep"
 )
 
 // WaitTime is a duration that also takes a plain number of seconds.
@@ -131,22 +132,12 @@ func PeriodFlags(cmd *cobra.Command, since string) func() (nodelog.Period, error
 	}
 }
 
-// Sleep waits so long, and reports false if ctx ends first.
-func Sleep(ctx context.Context, d time.Duration) bool {
-	select {
-	case <-time.After(d):
-		return true
-	case <-ctx.Done():
-		return false
-	}
-}
-
 // Meanwhile calls tell after each pause while a command waits. stop ends that, and returns after the last call.
 func Meanwhile(ctx context.Context, pause time.Duration, tell func(context.Context)) (stop func()) {
 	ctx, cancel := context.WithCancel(ctx)
 	var running sync.WaitGroup
 	running.Go(func() {
-		for Sleep(ctx, pause) {
+		for sleep.For(ctx, pause) == nil {
 			tell(ctx)
 		}
 	})

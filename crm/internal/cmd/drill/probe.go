@@ -15,6 +15,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/internal/check"
 	"github.com/holdfast-ha/holdfast/internal/lists"
+	"github.com/holdfast-ha/holdfast/internal/sleep"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -102,7 +103,7 @@ func (p *probe) start(ctx context.Context) {
 	ctx, p.cancel = context.WithCancel(ctx)
 	p.answered = time.Now()
 	p.requests.Go(func() {
-		for console.Sleep(ctx, probeInterval) {
+		for sleep.For(ctx, probeInterval) == nil {
 			p.requests.Go(func() {
 				if p.ask(ctx, p.from) == nil {
 					p.mu.Lock()

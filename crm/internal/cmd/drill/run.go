@@ -11,8 +11,8 @@ import (
 
 	"github.com/holdfast-ha/holdfast/crm/api"
 	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
-	"github.com/holdfast-ha/holdfast/crm/internal/cmd/console"
 	"github.com/holdfast-ha/holdfast/internal/lists"
+	"github.com/holdfast-ha/holdfast/internal/sleep"
 )
 
 const (
@@ -250,7 +250,7 @@ func (d *drill) await(ctx context.Context, whyWait func(*api.Status) (string, er
 		} else if why, err = whyWait(now); why == "" {
 			return err
 		}
-		if !console.Sleep(ctx, pollInterval) { // the latest reason may only be the cancellation
+		if sleep.For(ctx, pollInterval) != nil { // the latest reason may only be the cancellation
 			return errors.New("timed out: " + last)
 		}
 		if last = why; time.Since(told) > progressInterval {

@@ -16,6 +16,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/exit"
 	"github.com/holdfast-ha/holdfast/crm/internal/observe/history"
 	"github.com/holdfast-ha/holdfast/internal/plain"
+	"github.com/holdfast-ha/holdfast/internal/sleep"
 )
 
 func newHistoryEvents(app *console.App) *cobra.Command {
@@ -165,7 +166,7 @@ func followEvents(ctx context.Context, a *console.App, q api.HistoryQuery, none 
 			a.Note("the daemon does not answer: waiting for it")
 			f.broken = true
 		}
-		if !console.Sleep(ctx, reconnectPause) {
+		if sleep.For(ctx, reconnectPause) != nil {
 			return nil
 		}
 	}

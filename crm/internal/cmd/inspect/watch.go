@@ -15,6 +15,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/exit"
 	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 	"github.com/holdfast-ha/holdfast/internal/screen"
+	"github.com/holdfast-ha/holdfast/internal/sleep"
 )
 
 // Watch is "crm watch".
@@ -87,7 +88,7 @@ func watchStatus(ctx context.Context, a *console.App, v *statusView) error {
 		if err := eachState(ctx, a, show); err != nil && ctx.Err() == nil {
 			text, _ := watchText(first, v, a.Color)
 			s.Show(fmt.Sprintf("%s: %v\n\nThis was the last state:\n\n%s", console.Stamp(time.Now()), err, text))
-			console.Sleep(ctx, time.Second)
+			_ = sleep.For(ctx, time.Second)
 		}
 	}
 	return err
@@ -104,7 +105,7 @@ func eachState(ctx context.Context, a *console.App, tell func(*api.Status) error
 		if err != nil {
 			return err
 		}
-		console.Sleep(ctx, time.Second) // the daemon ended; it may come back
+		_ = sleep.For(ctx, time.Second) // the daemon ended; it may come back
 	}
 	return nil
 }

@@ -16,6 +16,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/console"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/exit"
 	"github.com/holdfast-ha/holdfast/crm/internal/store/kv"
+	"github.com/holdfast-ha/holdfast/internal/sleep"
 )
 
 func newWatch(app *console.App) *cobra.Command {
@@ -78,7 +79,7 @@ func (w *watcher) run(ctx context.Context) error {
 			w.away = true
 			w.Note("The daemon does not answer. The watch will resume at revision %d.", w.next)
 		}
-		if !console.Sleep(ctx, time.Second) {
+		if sleep.For(ctx, time.Second) != nil {
 			return ctx.Err()
 		}
 	}

@@ -10,11 +10,11 @@ import (
 
 	"github.com/holdfast-ha/holdfast/crm/api"
 	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
-	"github.com/holdfast-ha/holdfast/crm/internal/cmd/console"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/exit"
 	"github.com/holdfast-ha/holdfast/crm/internal/store/kv"
 	"github.com/holdfast-ha/holdfast/crm/internal/store/lock"
 	"github.com/holdfast-ha/holdfast/internal/proc"
+	"github.com/holdfast-ha/holdfast/internal/sleep"
 )
 
 const (
@@ -93,7 +93,7 @@ func (s *session) ask(ctx context.Context, verb string) error {
 		case ctx.Err() == nil:
 			why, verb = reasonOf(err), "renew" // there may be no time left to wait
 		}
-		console.Sleep(ctx, askAgain)
+		_ = sleep.For(ctx, askAgain)
 	}
 	return lostError(fmt.Sprintf("no keepalive for %v: %s", s.ttl, why))
 }

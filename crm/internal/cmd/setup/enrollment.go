@@ -21,6 +21,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/internal/plain"
 	"github.com/holdfast-ha/holdfast/internal/program"
+	"github.com/holdfast-ha/holdfast/internal/sleep"
 )
 
 // enrollment is one run of 'crm cluster add' or 'crm cluster init --nodes'.
@@ -253,7 +254,7 @@ func (e *enrollment) awaitOnline(ctx context.Context, step enroll.Step) error {
 		default:
 			return nil
 		}
-		if !console.Sleep(limit, 100*time.Millisecond) {
+		if sleep.For(limit, 100*time.Millisecond) != nil {
 			return cmp.Or(ctx.Err(), exit.Errorf(exit.Timeout, "it has joined, but %s", problem))
 		}
 	}

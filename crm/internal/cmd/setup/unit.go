@@ -18,6 +18,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/console"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/exit"
 	"github.com/holdfast-ha/holdfast/internal/durable"
+	"github.com/holdfast-ha/holdfast/internal/sleep"
 	"github.com/holdfast-ha/holdfast/packaging"
 )
 
@@ -192,7 +193,7 @@ func awaitQuorum(ctx context.Context, a *console.App) error {
 		if exit.CodeOf(err) == exit.NoPermission {
 			return err
 		}
-		if !console.Sleep(limit, 50*time.Millisecond) {
+		if sleep.For(limit, 50*time.Millisecond) != nil {
 			return exit.Errorf(exit.Timeout, "the daemon runs, but has no quorum after %s: see 'crm cluster status'", socketWait)
 		}
 	}

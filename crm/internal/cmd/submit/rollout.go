@@ -15,6 +15,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/fleet/roll"
 	"github.com/holdfast-ha/holdfast/crm/internal/fleet/rollview"
 	"github.com/holdfast-ha/holdfast/internal/lists"
+	"github.com/holdfast-ha/holdfast/internal/sleep"
 )
 
 // LatestRollout returns the ID after which rollouts are new or unfinished. Call it before a change.
@@ -48,7 +49,7 @@ const reconnectLimit = time.Minute
 // WatchRollouts prints the progress of the service rolls after an ID, until one fails or none is due.
 func WatchRollouts(ctx context.Context, a *console.App, after uint64, each func(*apitypes.RollStatus)) error {
 	printed := map[string]string{}
-	for answered := time.Now(); ; console.Sleep(ctx, 100*time.Millisecond) {
+	for answered := time.Now(); ; _ = sleep.For(ctx, 100*time.Millisecond) {
 		now, err := a.API().Rollout(ctx)
 		switch {
 		case errors.Is(ctx.Err(), context.DeadlineExceeded):

@@ -23,6 +23,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/node/local"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/internal/mapkeys"
+	"github.com/holdfast-ha/holdfast/internal/sleep"
 )
 
 // Rolls drives a roll on the leader and runs this node's commands for it.
@@ -74,10 +75,7 @@ func (s *Rolls) driveRoll(ctx context.Context) {
 			}
 			look, pause = time.After(roller.LookEvery), max(pause, 20*time.Millisecond)
 		}
-		select {
-		case <-time.After(pause):
-		case <-ctx.Done():
-		}
+		_ = sleep.For(ctx, pause)
 		select {
 		case <-changed:
 		case <-look:

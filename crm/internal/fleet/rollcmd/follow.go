@@ -15,6 +15,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/fleet/roll"
 	"github.com/holdfast-ha/holdfast/crm/internal/fleet/roller"
 	"github.com/holdfast-ha/holdfast/crm/internal/fleet/rollview"
+	"github.com/holdfast-ha/holdfast/internal/sleep"
 )
 
 func planText(r *apitypes.RollStatus) string {
@@ -119,7 +120,7 @@ func follow(ctx context.Context, app *console.App, r *apitypes.RollStatus) error
 		if f.tell(r); r.State != apitypes.RollRunning {
 			return conclude(app, r)
 		}
-		console.Sleep(ctx, 200*time.Millisecond)
+		_ = sleep.For(ctx, 200*time.Millisecond)
 		switch now, err := app.API().Roll(ctx); {
 		case errors.Is(ctx.Err(), context.DeadlineExceeded):
 			return exit.Errorf(exit.Timeout, "roll %d has not finished in time, and continues in the background: see 'crm roll status'", r.ID)

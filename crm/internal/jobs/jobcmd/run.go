@@ -13,6 +13,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/console"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/exit"
+	"github.com/holdfast-ha/holdfast/internal/sleep"
 )
 
 const waitHelp = `
@@ -90,7 +91,7 @@ func poll(ctx context.Context, look func() (done bool, err error)) error {
 		if done || err != nil && (!isKind(err, apitypes.NotConnected, apitypes.Unavailable) || time.Since(answered) > outageLimit) {
 			return err
 		}
-		if !console.Sleep(ctx, pause) {
+		if sleep.For(ctx, pause) != nil {
 			return ctx.Err()
 		}
 	}

@@ -18,6 +18,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/jobs/jobstate"
 	"github.com/holdfast-ha/holdfast/internal/proc"
 	"github.com/holdfast-ha/holdfast/internal/program"
+	"github.com/holdfast-ha/holdfast/internal/sleep"
 )
 
 // lookEvery is how often the lock of an earlier daemon's supervisor is tried.
@@ -73,10 +74,7 @@ func (r *Runner) see(a *attempt, d *Task) {
 	end, err := r.carryOut(a, d)
 	for ; err != nil && r.life.Err() == nil; end, err = r.carryOut(a, d) {
 		r.Log.Error("cannot determine the state of a job attempt", "token", a.token, "error", err)
-		select {
-		case <-time.After(time.Second):
-		case <-r.life.Done():
-		}
+		_ = sleep.For(r.life, time.Second)
 	}
 	if err != nil {
 		return

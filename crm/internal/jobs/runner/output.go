@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/crm/internal/jobs/jobstate"
+	"github.com/holdfast-ha/holdfast/internal/program"
 	"github.com/holdfast-ha/holdfast/internal/secretive"
 )
 
@@ -38,7 +39,7 @@ type output struct {
 
 	file  *os.File
 	bytes int64
-	tail  []byte
+	tail  program.Buffer
 }
 
 // open returns the end that the command writes to. That belongs to its user, who may open it again as /dev/stdout.
@@ -59,8 +60,7 @@ func (o *output) open(user *syscall.Credential) (pipe *os.File, err error) {
 
 // Write implements io.Writer.
 func (o *output) Write(b []byte) (int, error) {
-	o.tail = append(o.tail, b[max(len(b)-2*jobstate.MaxTail, 0):]...)
-	o.tail = slices.Delete(o.tail, 0, max(len(o.tail)-2*jobstate.MaxTail, 0))
+	_, _ = o.tail.Write(b)
 	for rest := b; len(rest) > 0; {
 		if n := o.bytes / segment; o.bytes%segment == 0 {
 			_ = o.file.Close()
@@ -80,7 +80,7 @@ func (o *output) Write(b []byte) (int, error) {
 func (o *output) finish(secrets []string) (bytes int64, tail string) {
 	_ = o.pipe.SetReadDeadline(time.Now().Add(2 * time.Second))
 	<-o.done
-	tail = string(o.tail)
+	tail = o.tail.String()
 	for _, s := range secrets {
 		tail = strings.ReplaceAll(tail, s, secretive.Hidden)
 	}

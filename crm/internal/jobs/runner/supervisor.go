@@ -56,7 +56,7 @@ func Supervise(in io.Reader) int {
 
 // run returns when the command and all its descendants have ended.
 func (o Order) run(asked <-chan os.Signal, halt func() string) (end jobstate.End) {
-	began, out := time.Now(), &output{path: o.Output}
+	began, out := time.Now(), &output{path: o.Output, tail: program.Buffer{Tail: 2 * jobstate.MaxTail}}
 	pid, err := o.start(out)
 	if err != nil {
 		return unstartable(err)

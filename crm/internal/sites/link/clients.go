@@ -10,6 +10,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/api"
 	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
 	"github.com/holdfast-ha/holdfast/crm/internal/sites/protocol"
+	"github.com/holdfast-ha/holdfast/internal/sleep"
 )
 
 // headStart is how long the node that answered last is the only one to be asked.
@@ -101,10 +102,7 @@ func (l *Link) askSite(ctx context.Context, peer *protocol.Peer, q apitypes.Site
 	for node := range peer.Nodes {
 		go func() {
 			if node != first {
-				select {
-				case <-time.After(headStart):
-				case <-ctx.Done():
-				}
+				_ = sleep.For(ctx, headStart)
 			}
 			var report *apitypes.SiteReport
 			c, err := l.remote(peer, node)

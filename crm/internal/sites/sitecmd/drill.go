@@ -14,6 +14,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/exit"
 	"github.com/holdfast-ha/holdfast/crm/internal/sites/protocol"
 	"github.com/holdfast-ha/holdfast/internal/mapkeys"
+	"github.com/holdfast-ha/holdfast/internal/sleep"
 )
 
 func drill(app *console.App) *cobra.Command {
@@ -67,7 +68,7 @@ func drillStep(app *console.App, req apitypes.DrillRequest, cmd *cobra.Command) 
 // awaitDrill describes the site when its drill has started or ended. The daemons do not depend on it.
 func awaitDrill(ctx context.Context, app *console.App, end bool) (string, error) {
 	began, limit := time.Now(), cmp.Or(time.Duration(app.Wait), 2*time.Minute)
-	for console.Sleep(ctx, 200*time.Millisecond) {
+	for sleep.For(ctx, 200*time.Millisecond) == nil {
 		site, err := app.API().SiteReport(ctx)
 		if err != nil {
 			return "", err

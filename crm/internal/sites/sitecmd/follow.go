@@ -10,12 +10,13 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/console"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/exit"
 	"github.com/holdfast-ha/holdfast/crm/internal/sites/protocol"
+	"github.com/holdfast-ha/holdfast/internal/sleep"
 )
 
 // follow reports progress until the new primary site serves. The daemons do not depend on it.
 func follow(ctx context.Context, app *console.App, change *apitypes.SiteChange) error {
 	began, limit, told := time.Now(), cmp.Or(time.Duration(app.Wait), 2*time.Minute), ""
-	for console.Sleep(ctx, 100*time.Millisecond) {
+	for sleep.For(ctx, 100*time.Millisecond) == nil {
 		s, err := observe(ctx, app, change)
 		if err != nil {
 			app.Note("the change continues in the background: see 'crm site status'")

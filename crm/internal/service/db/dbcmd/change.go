@@ -17,6 +17,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/finding"
 	"github.com/holdfast-ha/holdfast/internal/datagate"
 	"github.com/holdfast-ha/holdfast/internal/lists"
+	"github.com/holdfast-ha/holdfast/internal/sleep"
 )
 
 func rebuild(app *console.App) *cobra.Command {
@@ -175,7 +176,7 @@ func (c *change) await(ctx context.Context, name string) error {
 			told = doing
 			c.app.Note("  %s", doing)
 		}
-		if !console.Sleep(ctx, 200*time.Millisecond) {
+		if sleep.For(ctx, 200*time.Millisecond) != nil {
 			return exit.Errorf(exit.Failure, "interrupted: the change was accepted and continues; see 'crm db status'")
 		}
 	}

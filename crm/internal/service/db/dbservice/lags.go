@@ -13,6 +13,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/service/drbd/restore"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/internal/datagate"
+	"github.com/holdfast-ha/holdfast/internal/sleep"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -139,9 +140,7 @@ func (s *Service) askLags(ctx context.Context, from lagSource) {
 			}
 			cancel()
 		}
-		select {
-		case <-time.After(period):
-		case <-ctx.Done():
+		if sleep.For(ctx, period) != nil {
 			return
 		}
 	}

@@ -17,6 +17,7 @@ import (
 	"github.com/holdfast-ha/holdfast/agents"
 	"github.com/holdfast-ha/holdfast/crm/internal/service/drbd"
 	"github.com/holdfast-ha/holdfast/internal/durable"
+	"github.com/holdfast-ha/holdfast/internal/sleep"
 )
 
 const (
@@ -227,10 +228,8 @@ func (g *Guard) awaitSettled(ctx context.Context, volume string, limit time.Dura
 		if err = errors.Join(err, failed, unsettled[volume]); err == nil || time.Now().After(deadline) {
 			return err
 		}
-		select {
-		case <-ctx.Done():
+		if sleep.For(ctx, Interval) != nil {
 			return err
-		case <-time.After(Interval):
 		}
 	}
 }

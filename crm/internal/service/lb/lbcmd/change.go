@@ -20,6 +20,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/exit"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/submit"
 	"github.com/holdfast-ha/holdfast/internal/plain"
+	"github.com/holdfast-ha/holdfast/internal/sleep"
 )
 
 // drainPoll is how often a drain that is waited for counts the connections.
@@ -171,7 +172,7 @@ func confirmation(ctx context.Context, a *console.App, resource, name string) (a
 		if err != nil || notInForce(vs) == "" || time.Since(began) >= confirmLimit {
 			return vs, s, err
 		}
-		if !console.Sleep(ctx, drainPoll) {
+		if sleep.For(ctx, drainPoll) != nil {
 			return vs, s, nil
 		}
 	}
@@ -214,7 +215,7 @@ func awaitGood(ctx context.Context, a *console.App, resource, server string) err
 		case !told:
 			a.Note("waiting until %s has passed its checks", server)
 		}
-		if !console.Sleep(ctx, drainPoll) {
+		if sleep.For(ctx, drainPoll) != nil {
 			return exit.Errorf(exit.Failure, "interrupted: %s is not healthy yet", server)
 		}
 	}

@@ -16,6 +16,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/console"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/exit"
 	"github.com/holdfast-ha/holdfast/internal/plain"
+	"github.com/holdfast-ha/holdfast/internal/sleep"
 )
 
 func newLBDrain(app *console.App) *cobra.Command {
@@ -165,7 +166,7 @@ func awaitDrained(ctx context.Context, a *console.App, resource, server string) 
 			told = s.Connections
 			a.Note("%s left", plain.Count(told, "connection"))
 		}
-		if !console.Sleep(ctx, drainPoll) {
+		if sleep.For(ctx, drainPoll) != nil {
 			return exit.Errorf(exit.Failure, "interrupted: %s stays drained", server)
 		}
 	}
@@ -221,7 +222,7 @@ func awaitRemoved(ctx context.Context, a *console.App, resource, address string)
 			told = left
 			a.Note("%s left", plain.Count(left, "connection"))
 		}
-		if !console.Sleep(ctx, drainPoll) {
+		if sleep.For(ctx, drainPoll) != nil {
 			return exit.Errorf(exit.Failure, "interrupted: %s may still have connections", address)
 		}
 	}

@@ -15,6 +15,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/service/lb"
 	"github.com/holdfast-ha/holdfast/crm/internal/service/lb/lbcheck"
 	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/internal/sleep"
 	"github.com/holdfast-ha/holdfast/membership/core"
 	"github.com/holdfast-ha/holdfast/membership/wire"
 )
@@ -130,9 +131,7 @@ func (s *Firewall) Run(ctx context.Context) {
 		case <-ctx.Done():
 			return
 		}
-		select {
-		case <-time.After(s.watch.rest()):
-		case <-ctx.Done():
+		if sleep.For(ctx, s.watch.rest()) != nil {
 			return
 		}
 		s.Check()
