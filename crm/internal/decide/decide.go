@@ -95,16 +95,28 @@ func (d *Decision) plan(p *sparing) (err error) {
 	if d.Plan, err = d.again(d.Input.Config); err != nil {
 		return err
 	}
-	if d.NotEmptied = notEmptied(d.Plan); len(d.NotEmptied) > 0 {
-		overlay(d.Input.Status, policy.AttrNotEmptied, d.NotEmptied)
-		if d.Plan, err = d.again(d.Input.Config); err != nil {
-			return err
-		}
+	if err = d.limitStandby(); err != nil {
+		return err
 	}
-	if d.Spared = p.spare(d.Plan); len(d.Spared) > 0 {
-		overlay(d.Input.Status, policy.AttrSpared, d.Spared)
-		d.Plan, err = d.again(d.Input.Config)
+	if d.Spared = p.spare(d.Plan); len(d.Spared) == 0 {
+		return nil
 	}
+	overlay(d.Input.Status, policy.AttrSpared, d.Spared)
+	if d.Plan, err = d.again(d.Input.Config); err != nil {
+		return err
+	}
+	return d.limitStandby() // the engine does not consider a standby for a node that it would fence
+}
+
+// limitStandby runs the engine again if on-fail = "standby" would empty a node that must stay in service.
+func (d *Decision) limitStandby() (err error) {
+	more := notEmptied(d.Plan)
+	if len(more) == 0 {
+		return nil
+	}
+	d.NotEmptied = append(d.NotEmptied, more...)
+	overlay(d.Input.Status, policy.AttrNotEmptied, d.NotEmptied)
+	d.Plan, err = d.again(d.Input.Config)
 	return err
 }
 
