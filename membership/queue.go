@@ -1,6 +1,10 @@
 package membership
 
-import "sync"
+import (
+	"sync"
+
+	"github.com/holdfast-ha/holdfast/internal/notify"
+)
 
 // queue is an unbounded FIFO between goroutines: put never blocks.
 type queue[T any] struct {
@@ -15,10 +19,7 @@ func (q *queue[T]) put(v T) {
 	q.mu.Lock()
 	q.items = append(q.items, v)
 	q.mu.Unlock()
-	select {
-	case q.ready <- struct{}{}:
-	default:
-	}
+	notify.Send(q.ready)
 }
 
 // take returns everything that is queued.

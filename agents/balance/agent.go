@@ -21,6 +21,7 @@ import (
 	"github.com/holdfast-ha/holdfast/agents/internal/limited"
 	"github.com/holdfast-ha/holdfast/agents/internal/outcome"
 	"github.com/holdfast-ha/holdfast/internal/check"
+	"github.com/holdfast-ha/holdfast/internal/notify"
 )
 
 // kernel is nftables or IPVS.
@@ -304,13 +305,6 @@ func (a *Agent) named(name string) []*resource {
 func (a *Agent) poke(name string) {
 	for _, r := range a.named(name) {
 		r.suspect.Store(true)
-		signal(r.wake)
-	}
-}
-
-func signal(c chan<- struct{}) {
-	select {
-	case c <- struct{}{}:
-	default:
+		notify.Send(r.wake)
 	}
 }

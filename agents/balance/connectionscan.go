@@ -4,10 +4,11 @@ import (
 	"maps"
 	"net/netip"
 	"slices"
-	"sync"
 
 	"github.com/holdfast-ha/holdfast/agents/balance/internal/nft"
 	"github.com/holdfast-ha/holdfast/agents/balance/internal/table"
+	"github.com/holdfast-ha/holdfast/internal/notify"
+	"github.com/holdfast-ha/holdfast/internal/parallel"
 	"github.com/holdfast-ha/holdfast/internal/sleep"
 	"github.com/holdfast-ha/holdfast/internal/thread"
 )
@@ -59,12 +60,7 @@ func (a *Agent) lookForAnswers() {
 			l.now = l.resource.applied.Load()
 			return l.now == nil || l.now.Method != table.NAT
 		})
-		surveys := make([]*nft.Survey, len(all))
-		var tries sync.WaitGroup
-		for i, l := range all {
-			tries.Go(func() { surveys[i] = l.prepare() })
-		}
-		tries.Wait()
+		surveys := parallel.Map(all, (*lookout).prepare)
 		var err error
 		cost := thread.Time(func() { err = a.nft.Survey(surveys, noRoute) })
 		if rest = max(unansweredEvery, restPerCost*cost); err != nil { // 'crm lb' tells of that
@@ -102,6 +98,6 @@ func (l *lookout) take(found map[netip.AddrPort]nft.Handshakes) {
 		}
 		l.refused.Store(slices.ContainsFunc(silent, func(at netip.AddrPort) bool { return all[at].refuses() }))
 		l.silent.Store(&silent)
-		signal(l.wake)
+		notify.Send(l.wake)
 	}
 }

@@ -10,6 +10,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/agents/balance/internal/nft"
 	"github.com/holdfast-ha/holdfast/agents/balance/internal/table"
+	"github.com/holdfast-ha/holdfast/internal/notify"
 )
 
 // director keeps the kernel's table of one running virtual server up to date. The resource's lock
@@ -60,7 +61,7 @@ func (r *resource) direct(s Service, m memo) *director {
 	d := &director{resource: r, unrecorded: make(chan struct{}, 1), service: s, instances: m.Instances, settings: m.Settings, applied: m.Table}
 	d.started, d.former = m.Started, m.Table.Former
 	d.ctx, d.end = context.WithCancel(r.agent.life)
-	d.judge = newJudge(m.Verdicts, r.agent.ask, func() { signal(r.wake) })
+	d.judge = newJudge(m.Verdicts, r.agent.ask, func() { notify.Send(r.wake) })
 	d.spared = map[netip.AddrPort]time.Time{}
 	for _, server := range s.Decide(s.Members(m.Instances), nil, m.Verdicts).Servers {
 		if server.State == Failed { // if it is still in the table, it was spared
@@ -174,7 +175,7 @@ func (d *director) enforce() error {
 //
 // A table that somebody else changed, and that we may not repair, is not touched at all.
 func (d *director) update(look bool) error {
-	defer signal(d.unrecorded)
+	defer notify.Send(d.unrecorded)
 	st, want := d.plan()
 	before, changed := d.condition, !want.Table.Equal(d.applied)
 	if d.suspect.Swap(false) || look || changed || before != table.Intact {

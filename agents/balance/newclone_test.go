@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/holdfast-ha/holdfast/agents"
+	"github.com/holdfast-ha/holdfast/internal/notify"
 )
 
 // telling is a cluster that tells when it is asked for a clone's instances.
@@ -14,7 +15,7 @@ type telling struct {
 }
 
 func (c telling) Instances(clone string) []Server {
-	signal(c.asked)
+	notify.Send(c.asked)
 	return c.memoryCluster.Instances(clone)
 }
 

@@ -7,6 +7,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/holdfast-ha/holdfast/internal/notify"
 	"golang.org/x/sys/unix"
 )
 
@@ -132,9 +133,6 @@ func (b *mountNotifier) notify() {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	for ch := range b.listeners {
-		select {
-		case ch <- struct{}{}:
-		default:
-		}
+		notify.Send(ch)
 	}
 }

@@ -12,6 +12,7 @@ import (
 	"strings"
 
 	"github.com/godbus/dbus/v5"
+	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 )
 
 // dropInName is the file in each managed unit's folder of drop-ins. systemd
@@ -61,11 +62,7 @@ func drops(dir string, want map[string][]byte) (changed bool, err error) {
 		}
 		_ = os.Remove(filepath.Dir(file)) // only when nothing else is in it
 	}
-	files := make([]string, 0, len(want))
-	for file := range want {
-		files = append(files, file)
-	}
-	slices.Sort(files)
+	files := mapkeys.Sorted(want)
 	for _, file := range files {
 		path := filepath.Join(dir, file)
 		if old, err := os.ReadFile(path); err == nil && bytes.Equal(old, want[file]) {

@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"github.com/godbus/dbus/v5"
+	"github.com/holdfast-ha/holdfast/internal/notify"
 )
 
 // subscription is somebody's interest in one unit. It survives the connection.
@@ -17,10 +18,7 @@ type subscription struct {
 
 // poke says: look again. It never blocks.
 func (s *subscription) poke() {
-	select {
-	case s.dirty <- struct{}{}:
-	default:
-	}
+	notify.Send(s.dirty)
 }
 
 // changed takes in the signal that properties of the unit have changed. That the unit goes down

@@ -8,6 +8,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/holdfast-ha/holdfast/internal/notify"
 	"github.com/holdfast-ha/holdfast/internal/tcpreset"
 	"github.com/holdfast-ha/holdfast/internal/thread"
 )
@@ -70,10 +71,7 @@ type clients struct {
 }
 
 func (c *clients) poke() {
-	select {
-	case c.changed <- struct{}{}:
-	default:
-	}
+	notify.Send(c.changed)
 }
 
 // ReportClients calls tell regularly with the clients of this node's addresses, until ctx ends. An address that has

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/hashicorp/go-hclog"
+	"github.com/holdfast-ha/holdfast/internal/notify"
 	"github.com/vishvananda/netlink/nl"
 	"golang.org/x/sys/unix"
 )
@@ -42,10 +43,7 @@ func newFeed(log hclog.Logger, more ...uint) *feed {
 }
 
 func (l *listener) poke() {
-	select {
-	case l.dirty <- struct{}{}:
-	default:
-	}
+	notify.Send(l.dirty)
 }
 
 // blame returns the process that removed the address, and forgets it. It is false when the
@@ -188,10 +186,7 @@ func (f *feed) retuned() {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	for l := range f.listeners {
-		select {
-		case l.retuned <- struct{}{}:
-		default:
-		}
+		notify.Send(l.retuned)
 	}
 }
 

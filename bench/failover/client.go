@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/crm/hosts"
+	"github.com/holdfast-ha/holdfast/internal/lists"
 )
 
 // The client's timeouts add to each measured outage, so they are short.
@@ -179,10 +180,7 @@ func (w *writer) stop(ctx context.Context) (confirmed, lost int, err error) {
 	}); err != nil {
 		return 0, 0, err
 	}
-	there := make(map[string]bool, len(found))
-	for _, id := range found {
-		there[id] = true
-	}
+	there := lists.Set(found)
 	for _, r := range w.rows {
 		if !there[strconv.Itoa(r.id)] {
 			lost++

@@ -12,6 +12,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/access/grant"
 	"github.com/holdfast-ha/holdfast/crm/internal/access/rights"
 	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
+	"github.com/holdfast-ha/holdfast/internal/notify"
 )
 
 // Caller is a kind of somebody who asks. What each of them may do stands beside each
@@ -184,9 +185,7 @@ func (s *service) whileAllowed(ctx context.Context, p Person, n need) (context.C
 			if p, _ := PersonOf(ctx); !n.metBy(s.rights(p)) { // an account may have lost a group
 				return
 			}
-			select {
-			case <-changed:
-			case <-ctx.Done():
+			if notify.Wait(ctx, changed) != nil {
 				return
 			}
 		}

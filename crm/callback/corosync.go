@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/crm/api"
+	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
 )
 
 // quorumView is how corosync-quorumtool lists members.
@@ -53,13 +54,6 @@ func (c *call) members(ctx context.Context) (*api.Cluster, error) {
 	return cluster, err
 }
 
-func memberOf(cluster *api.Cluster, name string) api.Member {
-	if i := slices.IndexFunc(cluster.Members, func(m api.Member) bool { return m.Name == name }); i >= 0 {
-		return cluster.Members[i]
-	}
-	return api.Member{}
-}
-
 func present(cluster *api.Cluster) []api.Member {
 	return kept(cluster.Members, func(m api.Member) bool { return m.Name == cluster.Self || up(m) })
 }
@@ -83,8 +77,8 @@ func (q quorumView) status(c *call, cluster *api.Cluster) error {
 		quorate, blocked, flags = "No", "Activity blocked", ""
 	}
 	c.line("Quorum information\n------------------\nDate:             %s\nQuorum provider:  %s", clock(time.Now()), stack)
-	c.line("Nodes:            %d\nNode ID:          %s", len(present(cluster)), q.id(memberOf(cluster, cluster.Self)))
-	c.line("Ring ID:          %x.%x\nQuorate:          %s", memberOf(cluster, cmp.Or(cluster.Leader, cluster.Self)).Number, cluster.Term, quorate)
+	c.line("Nodes:            %d\nNode ID:          %s", len(present(cluster)), q.id(apitypes.MemberNamed(cluster.Members, cluster.Self)))
+	c.line("Ring ID:          %x.%x\nQuorate:          %s", apitypes.MemberNamed(cluster.Members, cmp.Or(cluster.Leader, cluster.Self)).Number, cluster.Term, quorate)
 	c.line("\nVotequorum information\n----------------------\nExpected votes:   %d\nHighest expected: %[1]d", cluster.Voters)
 	c.line("Total votes:      %d\nQuorum:           %d %1s\nFlags:            %s", total, cluster.Needed, blocked, flags)
 	q.members(c, cluster)
@@ -140,7 +134,7 @@ func cfgtool(ctx context.Context, c *call) error {
 	if err != nil {
 		return err
 	}
-	self := memberOf(cluster, cluster.Self)
+	self := apitypes.MemberNamed(cluster.Members, cluster.Self)
 	c.line("Local node ID %d, transport %s", self.Number, stack)
 	for link, address := range self.Addresses {
 		var short, long strings.Builder

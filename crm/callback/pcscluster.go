@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/crm/api"
+	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/internal/lists"
 	"github.com/holdfast-ha/holdfast/internal/sleep"
@@ -95,7 +96,7 @@ func (p *pcsCall) stopCluster(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	self := memberOf(&v.Cluster, v.Cluster.Self)
+	self := apitypes.MemberNamed(v.Cluster.Members, v.Cluster.Self)
 	for _, n := range nodes {
 		if n.Name != self.Name && (n.Online || n.Unclean) {
 			return usage(n.Name + " cannot be stopped from here, so nothing was stopped: run 'pcs cluster stop' or 'systemctl stop holdfast' on each node")

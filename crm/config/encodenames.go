@@ -154,11 +154,7 @@ func (w *writer) nodeRef(name string) string {
 
 // references are all ids that an id-ref in the configuration names.
 func references(cfg *policy.Config) map[string]bool {
-	out := map[string]bool{}
-	for _, id := range cfg.References() {
-		out[id] = true
-	}
-	return out
+	return lists.Set(cfg.References())
 }
 
 // quoted writes a text as an HCL string, templates escaped.

@@ -16,10 +16,7 @@ func Show(d *Decoded, ids ...string) string {
 	if cfg == nil {
 		return ""
 	}
-	want := map[string]bool{}
-	for _, id := range ids {
-		want[id] = true
-	}
+	want := lists.Set(ids)
 	part := &Decoded{Cluster: Cluster{Members: d.Cluster.Members}, Policy: &policy.Config{
 		Nodes:       lists.Filter(cfg.Nodes, func(n policy.Node) bool { return want[n.Name] }),
 		Templates:   lists.Filter(cfg.Templates, func(t policy.Resource) bool { return want[t.ID] }),

@@ -37,7 +37,7 @@ func (d *Daemon) runController(ctx context.Context) {
 			d.decision.Store(nil)
 		} else if decision := d.decision.Load(); decision != last {
 			d.led.Store(&local.Leadership{leading, decision})
-			d.machine.entries.notify()
+			d.machine.entries.Notify()
 		}
 		d.noteCrashLoops(crashLoops{c.Pauses(now), c.CrashLoops(now)})
 	}

@@ -29,6 +29,7 @@ import (
 	"github.com/holdfast-ha/holdfast/fencing/builtin/slots"
 	"github.com/holdfast-ha/holdfast/fencing/builtin/watchdogonly"
 	fenceexec "github.com/holdfast-ha/holdfast/fencing/executor"
+	"github.com/holdfast-ha/holdfast/internal/notify"
 	"github.com/holdfast-ha/holdfast/membership"
 	"github.com/holdfast-ha/holdfast/membership/core"
 	"github.com/holdfast-ha/holdfast/membership/identity"
@@ -361,7 +362,7 @@ func (d *Daemon) startLoops(ctx context.Context, ready func()) {
 	if !d.awaitReplay(ctx) {
 		return
 	}
-	d.machine.changes.notify() // self-fencing follows the state from now on
+	d.machine.changes.Notify() // self-fencing follows the state from now on
 	start(
 		d.runController, d.runJoin, d.runExecutor, d.results.run, d.runFenceLoop, d.excuseDeparted, d.runFenceTests, d.settings.run, d.alerts.run, d.runKeys,
 		d.history.run, d.quorumEvents.run, d.runLinkFaults, d.scans.run, d.readiness.run, d.firewall.Run, d.balancing.Join, d.addresses.announceAfterSplits,
@@ -386,9 +387,7 @@ func (d *Daemon) runExecutor(ctx context.Context) {
 		changed := d.machine.Changed()
 		borrowed := d.standalone.latest.Load().Borrowed // before the state, which is then at least as new
 		d.exec.Sync(borrowed.Hide(d.machine.State()))
-		select {
-		case <-changed:
-		case <-ctx.Done():
+		if notify.Wait(ctx, changed) != nil {
 			return
 		}
 	}

@@ -13,6 +13,7 @@ import (
 	"github.com/holdfast-ha/holdfast/fencing"
 	"github.com/holdfast-ha/holdfast/fencing/executor"
 	"github.com/holdfast-ha/holdfast/internal/lists"
+	"github.com/holdfast-ha/holdfast/internal/notify"
 	"github.com/holdfast-ha/holdfast/internal/sleep"
 )
 
@@ -35,9 +36,7 @@ func (d *Daemon) runFenceTests(ctx context.Context) {
 				}
 			})
 		}
-		select {
-		case <-changed:
-		case <-ctx.Done():
+		if notify.Wait(ctx, changed) != nil {
 			return
 		}
 	}

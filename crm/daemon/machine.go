@@ -4,13 +4,13 @@ import (
 	"context"
 	"io"
 	"io/fs"
-	"sync"
 	"sync/atomic"
 
 	"github.com/holdfast-ha/holdfast/crm/alert"
 	"github.com/holdfast-ha/holdfast/crm/internal/observe/history"
 	"github.com/holdfast-ha/holdfast/crm/internal/store/replica"
 	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/internal/notify"
 	"github.com/holdfast-ha/holdfast/membership"
 	"github.com/holdfast-ha/holdfast/membership/core"
 )
@@ -19,8 +19,8 @@ import (
 // present state without a lock, because a state never changes.
 type machine struct {
 	current atomic.Pointer[state.State]
-	changes changeNotifier // but for the runs of jobs, which must not keep the controller busy
-	entries changeNotifier // all changes, and the controller's decisions
+	changes notify.Broadcast // but for the runs of jobs, which must not keep the controller busy
+	entries notify.Broadcast // all changes, and the controller's decisions
 	news    alert.Queue
 	past    *history.Store
 	store   *replica.Copy
@@ -49,8 +49,8 @@ func (m *machine) Apply(e core.Entry) any {
 		onlyRuns = before.OnlyRuns(out.Command)
 	})
 	m.current.Store(next)
-	if m.entries.notify(); !onlyRuns {
-		m.changes.notify()
+	if m.entries.Notify(); !onlyRuns {
+		m.changes.Notify()
 	}
 	m.store.Follow(next, e)
 	return out
@@ -106,53 +106,26 @@ func (m *machine) restored(s *state.State, err error) error {
 	}
 	m.past.Jumped(history.Place{Term: s.Term, Index: s.Index})
 	m.current.Store(s)
-	m.entries.notify()
-	m.changes.notify()
+	m.entries.Notify()
+	m.changes.Notify()
 	return nil
 }
 
-// changeNotifier wakes all goroutines that wait for a change. A waiter takes the channel before it reads
-// the state, so that it misses no change.
-type changeNotifier struct {
-	mu sync.Mutex
-	ch chan struct{}
-}
-
-func (b *changeNotifier) wait() <-chan struct{} {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	if b.ch == nil {
-		b.ch = make(chan struct{})
-	}
-	return b.ch
-}
-
-func (b *changeNotifier) notify() {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	if b.ch != nil {
-		close(b.ch)
-		b.ch = nil
-	}
-}
-
 // Changed implements [local.Machine].
-func (m *machine) Changed() <-chan struct{} { return m.changes.wait() }
+func (m *machine) Changed() <-chan struct{} { return m.changes.Next() }
 
 // Applied implements [local.Machine].
-func (m *machine) Applied() <-chan struct{} { return m.entries.wait() }
+func (m *machine) Applied() <-chan struct{} { return m.entries.Next() }
 
 // Await implements [local.Machine].
 func (m *machine) Await(ctx context.Context, holds func(*state.State) bool) error {
 	for {
-		changed := m.changes.wait()
+		changed := m.changes.Next()
 		if holds(m.State()) {
 			return nil
 		}
-		select {
-		case <-changed:
-		case <-ctx.Done():
-			return ctx.Err()
+		if err := notify.Wait(ctx, changed); err != nil {
+			return err
 		}
 	}
 }

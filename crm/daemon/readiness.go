@@ -58,7 +58,7 @@ func (s *readinessService) run(ctx context.Context) {
 		if len(st.Pending) > readinessYields {
 			continue
 		}
-		if changed := max(st.Changed["config"], st.Changed["nodes"]); changed != known && !readiness.Busy(st, s.Name) {
+		if changed := max(st.Changed["config"], st.Changed["nodes"]); changed != known && !st.Unsettled(s.Name) {
 			if version != st.Config.Version {
 				version, alerts = st.Config.Version, api.Alerts(st)
 			}
@@ -75,7 +75,7 @@ func (s *readinessService) checkReadinessOnce(ctx context.Context, scheduler *re
 	var mended []state.Cleanup
 	turn, due := time.Now(), scheduler.Due(s.Machine.State(), time.Now())
 	for _, post := range due {
-		if time.Since(turn) > readinessShare || readiness.Busy(s.Machine.State(), s.Name) {
+		if time.Since(turn) > readinessShare || s.Machine.State().Unsettled(s.Name) {
 			break
 		}
 		if post.Costly && ordersOf(s.Machine.State(), s.Name) > 0 {

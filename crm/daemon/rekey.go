@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/crm/api"
-	"github.com/holdfast-ha/holdfast/crm/internal/node/local"
+	"github.com/holdfast-ha/holdfast/internal/notify"
 	"github.com/holdfast-ha/holdfast/membership/core"
 	"github.com/holdfast-ha/holdfast/membership/identity"
 )
@@ -127,7 +127,7 @@ func (d *Daemon) lockedOutMember(roster *core.Roster) error {
 }
 
 func (d *Daemon) useOtherKeys() {
-	local.Nudge(d.otherKeys)
+	notify.Send(d.otherKeys)
 }
 
 // runKeys finds out which keys are in force, if there are two pairs.

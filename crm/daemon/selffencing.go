@@ -97,7 +97,7 @@ func (d *Daemon) followWitness(ctx context.Context) {
 	for had, open := false, true; open; {
 		if has := d.hasWitness(); has != had {
 			had = has
-			d.machine.changes.notify()
+			d.machine.changes.Notify()
 		}
 		select {
 		case _, open = <-views:

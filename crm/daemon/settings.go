@@ -15,6 +15,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/node/gctune"
 	"github.com/holdfast-ha/holdfast/crm/internal/node/local"
 	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/internal/notify"
 	"github.com/holdfast-ha/holdfast/membership"
 	"github.com/holdfast-ha/holdfast/policy"
 )
@@ -52,9 +53,7 @@ func (s *settingsService) run(ctx context.Context) {
 				s.process.Keep(resourceNames(st.Config.Policy.Resources))
 			}
 		}
-		select {
-		case <-changed:
-		case <-ctx.Done():
+		if notify.Wait(ctx, changed) != nil {
 			return
 		}
 	}

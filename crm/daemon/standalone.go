@@ -96,7 +96,7 @@ func (s *standaloneDriver) publish(out standalone.Output) {
 		is.exec = nil
 	}
 	if s.latest.Store(is); len(was.Borrowed) != len(is.Borrowed) {
-		s.machine.changes.notify()
+		s.machine.changes.Notify()
 		if is.Borrowed == nil {
 			_ = os.Remove(s.mark()) // a leftover only causes probes
 		} else if err := os.WriteFile(s.mark(), nil, 0o600); err != nil {

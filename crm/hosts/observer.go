@@ -14,6 +14,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/holdfast-ha/holdfast/internal/notify"
 	"github.com/vishvananda/netlink"
 	"golang.org/x/sys/unix"
 )
@@ -245,9 +246,7 @@ func (o *Observer) Await(ctx context.Context, pleases func([]Span) bool) ([]Span
 		if spans := o.Spans(); pleases(spans) {
 			return spans, nil
 		}
-		select {
-		case <-changed:
-		case <-ctx.Done():
+		if notify.Wait(ctx, changed) != nil {
 			return o.Spans(), fmt.Errorf("hosts: the expected state was not observed: %w; observations:\n%s", context.Cause(ctx), o)
 		}
 	}

@@ -5,6 +5,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/crm/state/internal/reconfig"
 	"github.com/holdfast-ha/holdfast/crm/state/internal/tree"
+	"github.com/holdfast-ha/holdfast/internal/lists"
 	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 	"github.com/holdfast-ha/holdfast/policy"
 )
@@ -140,10 +141,7 @@ func (r *Remains) stillOn(where *whereabouts) map[string][]string {
 
 // forgetRemoved drops what the nodes know of removed primitives.
 func (t *transition) forgetRemoved(gone []string) {
-	isGone := map[string]bool{}
-	for _, name := range gone {
-		isGone[name] = true
-	}
+	isGone := lists.Set(gone)
 	for _, node := range mapkeys.Sorted(t.s.Nodes) {
 		var instances []string
 		for instance := range t.s.Nodes[node].History {

@@ -3,8 +3,9 @@ package sbd
 import (
 	"errors"
 	"fmt"
-	"sync"
 	"time"
+
+	"github.com/holdfast-ha/holdfast/internal/parallel"
 )
 
 // Set is the disks of one cluster, one to three.
@@ -52,12 +53,7 @@ func (s Set) Send(node string, m Message) error {
 	if err := errors.Join(CheckName(node), CheckName(m.From)); err != nil {
 		return err
 	}
-	errs := make([]error, len(s))
-	var all sync.WaitGroup
-	for i, d := range s {
-		all.Go(func() { errs[i] = d.Send(node, m) })
-	}
-	all.Wait()
+	errs := parallel.Map(s, func(d *Disk) error { return d.Send(node, m) })
 	written := 0
 	for _, err := range errs {
 		if err == nil {

@@ -36,3 +36,12 @@ func Only[T any](list []T) (only T) {
 
 // Strings returns the text of each item, in order.
 func Strings[T fmt.Stringer](list []T) []string { return Map(list, T.String) }
+
+// Set returns a new map in which each item is true.
+func Set[T comparable](list []T) map[T]bool {
+	set := make(map[T]bool, len(list))
+	for _, item := range list {
+		set[item] = true
+	}
+	return set
+}

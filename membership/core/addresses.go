@@ -4,9 +4,11 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"time"
 
+	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 	"go.etcd.io/raft/v3/raftpb"
 )
 
@@ -40,11 +42,7 @@ func (r *Roster) setAddresses(c SetAddresses) error {
 	if c.Base != r.AddressRevision {
 		return ErrAddressesChanged
 	}
-	var ids []ID
-	for id := range c.Members {
-		ids = append(ids, id)
-	}
-	slices.Sort(ids) // every member must report the same error
+	ids := mapkeys.Sorted(c.Members) // every member must report the same error
 	for _, id := range ids {
 		m, a := r.Member(id), c.Members[id]
 		if m == nil {
@@ -100,18 +98,7 @@ func (b AddressBook) Locate(p Peer) Peer {
 }
 
 func (b AddressBook) clone() AddressBook {
-	return AddressBook{cloneMap(b.Newest), cloneMap(b.Pinned)}
-}
-
-func cloneMap[K comparable, V any](m map[K]V) map[K]V {
-	if m == nil {
-		return nil
-	}
-	out := make(map[K]V, len(m))
-	for k, v := range m {
-		out[k] = v
-	}
-	return out
+	return AddressBook{maps.Clone(b.Newest), maps.Clone(b.Pinned)}
 }
 
 // AddressBook returns what has to be stored for [Options.Book].

@@ -8,6 +8,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/holdfast-ha/holdfast/internal/notify"
 	"github.com/holdfast-ha/holdfast/internal/sleep"
 	"github.com/holdfast-ha/holdfast/membership/core"
 )
@@ -135,7 +136,7 @@ func (n *Net) calledBack(p *peer, link int, conn *tls.Conn) {
 	case calls.arrived <- n.tunnel(conn):
 	default:
 		conn.NetConn().Close()
-		signal(p.out.kick)
+		notify.Send(p.out.kick)
 	}
 }
 

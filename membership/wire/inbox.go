@@ -8,6 +8,8 @@ import (
 	"net"
 	"sync"
 	"time"
+
+	"github.com/holdfast-ha/holdfast/internal/notify"
 )
 
 // silences is how many times Stall an incoming stream may be silent. Its sender
@@ -24,7 +26,7 @@ type incoming struct {
 func (n *Net) receiveMessages(link int, conn *tls.Conn, c *trackedConn, p *peer) {
 	handler := n.admitStream(c, p)
 	defer n.forgetStream(c, p)
-	signal(p.out.kick)
+	notify.Send(p.out.kick)
 
 	r := newActivityReader(conn, silences*n.timing.Stall)
 	done := make(chan struct{})
@@ -108,7 +110,7 @@ func (r *activityReader) Read(b []byte) (int, error) {
 	r.conn.SetReadDeadline(time.Now().Add(r.waitLimit))
 	count, err := r.conn.Read(b)
 	if count > 0 {
-		signal(r.heard)
+		notify.Send(r.heard)
 	}
 	return count, err
 }
@@ -116,7 +118,7 @@ func (r *activityReader) Read(b []byte) (int, error) {
 // showLife tells the sender now, and when something was read, but at most once each
 // beat, that its stream is being read.
 func (r *activityReader) showLife(beat time.Duration, done <-chan struct{}) {
-	signal(r.heard)
+	notify.Send(r.heard)
 	for next := time.Now(); ; next = time.Now().Add(beat) {
 		select {
 		case <-done:

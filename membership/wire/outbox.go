@@ -6,6 +6,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/holdfast-ha/holdfast/internal/notify"
 	"github.com/holdfast-ha/holdfast/membership/core"
 	"github.com/holdfast-ha/holdfast/membership/identity"
 )
@@ -68,7 +69,7 @@ func (o *outbox) put(payload []byte) {
 		o.queue = append(o.queue, payload)
 		o.bytes += len(payload)
 	}
-	signal(o.wake)
+	notify.Send(o.wake)
 }
 
 // Prefer gives the order in which the links to a peer are tried for streams. One that
@@ -89,7 +90,7 @@ func (n *Net) Prefer(to core.ID, links []int) {
 		}
 	}
 	o.order = order
-	signal(o.turn)
+	notify.Send(o.turn)
 }
 
 // links returns the links in the order in which they are tried.
@@ -97,14 +98,6 @@ func (o *outbox) links() []int {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	return o.order // never changed, only replaced
-}
-
-// signal wakes the goroutine that waits on c, once.
-func signal(c chan struct{}) {
-	select {
-	case c <- struct{}{}:
-	default:
-	}
 }
 
 // run keeps a stream to the peer while there is something to send.

@@ -8,6 +8,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/holdfast-ha/holdfast/internal/notify"
 	"github.com/holdfast-ha/holdfast/membership/core"
 )
 
@@ -120,7 +121,7 @@ func (n *Net) SetPeers(self core.Peer, peers []core.Peer) {
 	n.cutOff(old, t)
 	for id, p := range t.byID {
 		if before := old.byID[id]; before != nil && (rebound || !slices.Equal(before.addrs, p.addrs)) {
-			signal(p.out.turn) // its stream may have to move
+			notify.Send(p.out.turn) // its stream may have to move
 		}
 	}
 	if n.handler != nil {

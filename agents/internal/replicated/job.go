@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/hashicorp/go-hclog"
+	"github.com/holdfast-ha/holdfast/internal/notify"
 )
 
 // Job brings a server up as a replica, whatever its data needs before.
@@ -80,12 +81,7 @@ func (j *Job) Err() error { return j.err }
 
 // Ended says whether the job has ended.
 func (j *Job) Ended() bool {
-	select {
-	case <-j.done:
-		return true
-	default:
-		return false
-	}
+	return notify.Closed(j.done)
 }
 
 // Doing says what the job does.

@@ -19,6 +19,7 @@ import (
 	"github.com/holdfast-ha/holdfast/agents/internal/limited"
 	"github.com/holdfast-ha/holdfast/agents/internal/outcome"
 	"github.com/holdfast-ha/holdfast/internal/check"
+	"github.com/holdfast-ha/holdfast/internal/notify"
 )
 
 // Cluster holds the node attributes. An empty value is none.
@@ -260,10 +261,7 @@ func (a *Agent) Watch(ctx context.Context, req agents.Request, emit func(agents.
 			told = now.Code
 			emit(agents.NewEvent(req.Resource, "%s", cmp.Or(now.Reason, "the tracked check is "+now.Code.String())))
 		}
-		select {
-		case <-changed:
-		case <-ctx.Done():
-		}
+		_ = notify.Wait(ctx, changed) // the loop ends with ctx
 	}
 	return nil
 }

@@ -257,3 +257,11 @@ func (c Cluster) Addresses() map[string][]string {
 type WatchdogLease struct {
 	Granted bool `json:"granted"`
 }
+
+// MemberNamed returns the member with a name, or the zero value.
+func MemberNamed(members []Member, name string) Member {
+	if i := slices.IndexFunc(members, func(m Member) bool { return m.Name == name }); i >= 0 {
+		return members[i]
+	}
+	return Member{}
+}

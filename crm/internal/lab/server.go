@@ -8,7 +8,6 @@ import (
 	"net"
 	"net/http"
 	"slices"
-	"sync"
 	"time"
 
 	"github.com/hashicorp/go-hclog"
@@ -17,6 +16,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/hosts"
 	"github.com/holdfast-ha/holdfast/crm/internal/lab/blockdev"
 	"github.com/holdfast-ha/holdfast/crm/internal/lab/records"
+	"github.com/holdfast-ha/holdfast/internal/parallel"
 )
 
 // serve answers at the lab's socket until the lab is closed.
@@ -171,13 +171,7 @@ func (k *keeper) checkChange(c Change) error {
 
 // each does something to several hosts at the same time.
 func each(names []string, do func(string) error) error {
-	errs := make([]error, len(names))
-	var all sync.WaitGroup
-	for i, name := range names {
-		all.Go(func() { errs[i] = do(name) })
-	}
-	all.Wait()
-	return errors.Join(errs...)
+	return errors.Join(parallel.Map(names, do)...)
 }
 
 // rewire cuts or heals wires at the switch, all at once.

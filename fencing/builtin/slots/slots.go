@@ -12,6 +12,7 @@ import (
 	"github.com/holdfast-ha/holdfast/fencing"
 	"github.com/holdfast-ha/holdfast/fencing/agent"
 	"github.com/holdfast-ha/holdfast/fencing/sbd"
+	"github.com/holdfast-ha/holdfast/internal/parallel"
 	"github.com/holdfast-ha/holdfast/internal/sbdmessage"
 	"github.com/holdfast-ha/holdfast/internal/sleep"
 )
@@ -136,13 +137,7 @@ func deliver(ctx context.Context, set sbd.Set, s *sbdmessage.Delivery) agent.Res
 
 // look reads all disks at the same time.
 func look(set sbd.Set, node string) []sbdmessage.View {
-	views := make([]sbdmessage.View, len(set))
-	var all sync.WaitGroup
-	for i, disk := range set {
-		all.Go(func() { views[i] = read(disk, node) })
-	}
-	all.Wait()
-	return views
+	return parallel.Map(set, func(disk *sbd.Disk) sbdmessage.View { return read(disk, node) })
 }
 
 // read looks at one disk, and at a node's slot there if one is named.

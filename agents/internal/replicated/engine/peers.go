@@ -7,12 +7,12 @@ import (
 	"fmt"
 	"net"
 	"slices"
-	"sync"
 	"sync/atomic"
 	"time"
 
 	"github.com/holdfast-ha/holdfast/agents/internal/replicated"
 	"github.com/holdfast-ha/holdfast/internal/lists"
+	"github.com/holdfast-ha/holdfast/internal/parallel"
 	"github.com/holdfast-ha/holdfast/internal/sleep"
 )
 
@@ -71,12 +71,7 @@ func (i *instance) ask(ctx context.Context, node string, first func(Conn, contex
 
 // askAll asks several nodes concurrently. The error is that of the first one without an answer.
 func (i *instance) askAll(ctx context.Context, nodes []string, first func(Conn, context.Context) error) ([]peer, error) {
-	all := make([]peer, len(nodes))
-	var group sync.WaitGroup
-	for n, node := range nodes {
-		group.Go(func() { all[n] = i.ask(ctx, node, first) })
-	}
-	group.Wait()
+	all := parallel.Map(nodes, func(node string) peer { return i.ask(ctx, node, first) })
 	return all, cmp.Or(lists.Map(all, func(p peer) error { return p.err })...)
 }
 

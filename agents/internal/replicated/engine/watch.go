@@ -14,6 +14,7 @@ import (
 	"github.com/holdfast-ha/holdfast/agents/internal/replicated"
 	"github.com/holdfast-ha/holdfast/internal/datagate"
 	"github.com/holdfast-ha/holdfast/internal/lists"
+	"github.com/holdfast-ha/holdfast/internal/notify"
 	"github.com/holdfast-ha/holdfast/internal/sleep"
 )
 
@@ -120,15 +121,9 @@ func (w *watch) wakeOnChange(ctx context.Context, wake chan<- struct{}) {
 		if now := fmt.Sprint(rec, w.Promoted(rec.Primary), w.Runs()); now != last {
 			last = now
 			w.interruptWatch()
-			select {
-			case wake <- struct{}{}:
-			default:
-			}
+			notify.Send(wake)
 		}
-		select {
-		case <-changed:
-		case <-ctx.Done():
-		}
+		_ = notify.Wait(ctx, changed) // the loop ends with ctx
 	}
 }
 

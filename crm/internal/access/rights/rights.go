@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/holdfast-ha/holdfast/crm/internal/language/static"
+	"github.com/holdfast-ha/holdfast/internal/lists"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -61,10 +62,7 @@ func Operating(names []string, c *policy.Config) Grant {
 	if len(names) == 0 {
 		return Grant{}
 	}
-	named := map[string]bool{}
-	for _, name := range names {
-		named[name] = true
-	}
+	named := lists.Set(names)
 	for _, tag := range c.Tags {
 		if slices.Contains(names, tag.ID) {
 			for _, member := range tag.Members {

@@ -7,6 +7,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
 	"github.com/holdfast-ha/holdfast/crm/internal/node/backend"
 	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/internal/parallel"
 )
 
 // deliveryLimit is how long a node has to answer about its files. It reports after 15 s, finished or not.
@@ -24,7 +25,7 @@ func (r *Request) Deliver(st *state.State, nodes []string, req apitypes.Delivery
 	ctx, cancel := context.WithTimeout(r.Ctx, deliveryLimit)
 	defer cancel()
 	req.Index = max(st.Deliveries.Index, st.Changed["config"])
-	return AtOnce(nodes, func(node string) Delivered {
+	return parallel.Map(nodes, func(node string) Delivered {
 		if st.Nodes[node].Phase != state.PhaseMember {
 			return Delivered{Node: node, Err: errAway}
 		}

@@ -3,7 +3,6 @@ package ops
 import (
 	"cmp"
 	"context"
-	"sync"
 	"time"
 
 	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
@@ -13,6 +12,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/service/lb"
 	"github.com/holdfast-ha/holdfast/crm/internal/service/lb/lbhealth"
 	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/internal/parallel"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -29,7 +29,7 @@ func (s *Service) inquire(ctx context.Context, answers *inquiry.Answers, round f
 			return
 		}
 		open := answers.Open()
-		for i, answer := range AtOnce(open, func(q inquiry.Question) inquiry.Answer { return s.ask(ctx, q) }) {
+		for i, answer := range parallel.Map(open, func(q inquiry.Question) inquiry.Answer { return s.ask(ctx, q) }) {
 			answers.Take(open[i], answer)
 		}
 	}
@@ -60,17 +60,6 @@ func (s *Service) ask(ctx context.Context, q inquiry.Question) (a inquiry.Answer
 		return inquiry.Answer{Err: apitypes.Errorf(apitypes.Timeout, "%v", ctx.Err())}
 	}
 	return a
-}
-
-// AtOnce calls f for all items at the same time, and returns the results in their order.
-func AtOnce[T, R any](items []T, f func(T) R) []R {
-	results := make([]R, len(items))
-	var all sync.WaitGroup
-	for i, item := range items {
-		all.Go(func() { results[i] = f(item) })
-	}
-	all.Wait()
-	return results
 }
 
 // Check answers another member's questions, or those of a person at this node.

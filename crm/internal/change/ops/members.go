@@ -16,6 +16,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/node/backend"
 	"github.com/holdfast-ha/holdfast/crm/internal/node/nodelog"
 	"github.com/holdfast-ha/holdfast/crm/internal/observe/health"
+	"github.com/holdfast-ha/holdfast/internal/parallel"
 )
 
 // ailmentsLimit is how long all nodes together have to answer.
@@ -69,7 +70,7 @@ func (r *Request) Reports(q apitypes.ReportQuery) ([]apitypes.NodeReport, error)
 	}
 	members = slices.DeleteFunc(members, func(m apitypes.Member) bool { return len(q.Nodes) > 0 && !slices.Contains(q.Nodes, m.Name) })
 	slices.SortFunc(members, func(a, b apitypes.Member) int { return strings.Compare(a.Name, b.Name) })
-	return AtOnce(members, func(m apitypes.Member) apitypes.NodeReport { return r.reportOf(r.Ctx, m, q.Period) }), nil
+	return parallel.Map(members, func(m apitypes.Member) apitypes.NodeReport { return r.reportOf(r.Ctx, m, q.Period) }), nil
 }
 
 func (s *Service) reportOf(ctx context.Context, m apitypes.Member, p nodelog.Period) apitypes.NodeReport {

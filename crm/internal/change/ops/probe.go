@@ -14,6 +14,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/change/preview"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/internal/mapkeys"
+	"github.com/holdfast-ha/holdfast/internal/notify"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -45,9 +46,7 @@ func (s *Service) look(ctx context.Context, by string, wanted func(resource, nod
 		if over && !l.probing() {
 			return l.silent(), nil
 		}
-		select {
-		case <-changed:
-		case <-ctx.Done():
+		if notify.Wait(ctx, changed) != nil {
 			return l.silent(), nil
 		}
 	}

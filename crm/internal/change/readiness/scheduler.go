@@ -79,7 +79,7 @@ func (p *Scheduler) Follow(posts []precheck.Post, told fault.List, now time.Time
 // Due returns the posts whose turn has come, the one that has waited longest first.
 func (p *Scheduler) Due(st *state.State, now time.Time) (due []*Post) {
 	me := st.Nodes[p.Node]
-	if me == nil || me.Phase != state.PhaseMember || Busy(st, p.Node) {
+	if me == nil || me.Phase != state.PhaseMember || st.Unsettled(p.Node) {
 		return nil
 	}
 	here := p.see(me)
@@ -90,16 +90,6 @@ func (p *Scheduler) Due(st *state.State, now time.Time) (due []*Post) {
 	}
 	slices.SortStableFunc(due, func(a, b *Post) int { return a.asked.Compare(b.asked) })
 	return due
-}
-
-// Busy reports whether a node is changing a resource. What it lacks may be coming or going then.
-func Busy(st *state.State, node string) bool {
-	for _, op := range st.Pending {
-		if op.Node == node && state.Changes(op.Action.Task) {
-			return true
-		}
-	}
-	return false
 }
 
 func (p *Post) rest(here sight) time.Duration {
@@ -121,7 +111,7 @@ func (p *Post) rest(here sight) time.Duration {
 // Take notes the answer to a post, which took some time. It returns the failures to clear, since their cause has gone.
 func (p *Scheduler) Take(post *Post, a precheck.Answer, st *state.State, now time.Time, took time.Duration) []state.Cleanup {
 	me := st.Nodes[p.Node]
-	if me == nil || Busy(st, p.Node) {
+	if me == nil || st.Unsettled(p.Node) {
 		return nil
 	}
 	here := p.see(me)

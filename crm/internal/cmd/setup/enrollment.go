@@ -14,6 +14,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/holdfast-ha/holdfast/crm/api"
+	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/console"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/exit"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/setup/enroll"
@@ -126,7 +127,7 @@ func (e *enrollment) run(ctx context.Context, c *api.Cluster, create func() erro
 		return exit.Errorf(exit.Unavailable, "cannot determine the path of this program: %w", err)
 	}
 	planner := &enroll.Planner{Cluster: c, Own: enroll.File{Path: own, Arch: runtime.GOARCH}, Version: e.app.Version, Files: e.files}
-	plan := &enrolled{Cluster: c.Name, Node: c.Self, Addresses: memberNamed(c, c.Self).Addresses, Create: create != nil, Hosts: []enroll.Step{}}
+	plan := &enrolled{Cluster: c.Name, Node: c.Self, Addresses: apitypes.MemberNamed(c.Members, c.Self).Addresses, Create: create != nil, Hosts: []enroll.Step{}}
 	for _, m := range e.machines {
 		step, err := e.plan(ctx, planner, m, plan.Addresses)
 		if err != nil {
@@ -247,7 +248,7 @@ func (e *enrollment) awaitOnline(ctx context.Context, step enroll.Step) error {
 		}
 		var problem string
 		switch {
-		case slices.ContainsFunc(memberNamed(c, step.Node).Links, func(l api.Link) bool { return !l.Up }):
+		case slices.ContainsFunc(apitypes.MemberNamed(c.Members, step.Node).Links, func(l api.Link) bool { return !l.Up }):
 			problem = "heartbeats do not pass: open the cluster port for UDP on all nodes, and see 'crm cluster links'"
 		case !slices.ContainsFunc(status.Nodes, func(n api.Node) bool { return n.Name == step.Node && n.Phase == string(state.PhaseMember) }):
 			problem = "is not online: see 'crm status'"
@@ -258,12 +259,4 @@ func (e *enrollment) awaitOnline(ctx context.Context, step enroll.Step) error {
 			return cmp.Or(ctx.Err(), exit.Errorf(exit.Timeout, "it has joined, but %s", problem))
 		}
 	}
-}
-
-// memberNamed returns a member, or an empty one.
-func memberNamed(c *api.Cluster, name string) api.Member {
-	if i := slices.IndexFunc(c.Members, func(m api.Member) bool { return m.Name == name }); i >= 0 {
-		return c.Members[i]
-	}
-	return api.Member{}
 }

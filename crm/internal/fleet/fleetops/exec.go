@@ -107,13 +107,6 @@ func (x *Errands) note(ctx context.Context, e remoteexec.Errand, nodes []string,
 	return nil
 }
 
-func memberNamed(members []apitypes.Member, name string) apitypes.Member {
-	if i := slices.IndexFunc(members, func(m apitypes.Member) bool { return m.Name == name }); i >= 0 {
-		return members[i]
-	}
-	return apitypes.Member{}
-}
-
 // awaitLosses calls a member's cancel function when that member is lost. A machine without power closes no connection.
 func (x *Errands) awaitLosses(ctx context.Context, cancels map[string]context.CancelCauseFunc) {
 	look := time.NewTicker(2 * time.Second)
@@ -253,7 +246,7 @@ func (t *trip) elsewhere(ctx context.Context, conn net.Conn, content io.Reader, 
 
 func (t *trip) dial(ctx context.Context, node string) (net.Conn, error) {
 	members := backend.ServicesOf(t.Backend).Members
-	switch m := memberNamed(t.members, node); {
+	switch m := apitypes.MemberNamed(t.members, node); {
 	case members == nil:
 		return nil, errors.New("this daemon cannot query other members")
 	case m.State == "lost" && m.LastHeard.IsZero():

@@ -10,6 +10,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/fleet/roller"
 	"github.com/holdfast-ha/holdfast/crm/internal/fleet/rollview"
 	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/internal/notify"
 )
 
 // Rollout reports the progress of rollouts and rolling restarts.
@@ -44,10 +45,7 @@ func awaitRepair(r *ops.Request, path string) error {
 		if now, _ := Rollout(r); !now.Due && (now.Latest == nil || now.Latest.State != apitypes.RollRunning) {
 			break
 		}
-		select {
-		case <-changed:
-		case <-ctx.Done():
-		}
+		_ = notify.Wait(ctx, changed) // the loop ends with ctx
 	}
 	return nil
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/node/local"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/internal/lists"
+	"github.com/holdfast-ha/holdfast/internal/notify"
 )
 
 const (
@@ -181,10 +182,8 @@ func (s *Files) Deliver(ctx context.Context, node string, req apitypes.DeliveryR
 		return client.Deliver(ctx, req)
 	}
 	for changed := s.Machine.Changed(); s.Machine.State().Index < req.Index; changed = s.Machine.Changed() {
-		select {
-		case <-changed:
-		case <-ctx.Done():
-			return nil, ctx.Err()
+		if err := notify.Wait(ctx, changed); err != nil {
+			return nil, err
 		}
 	}
 	a := &apitypes.DeliveryAnswer{}

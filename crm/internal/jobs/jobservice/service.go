@@ -14,6 +14,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/jobs/scheduler"
 	"github.com/holdfast-ha/holdfast/crm/internal/node/local"
 	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/internal/notify"
 )
 
 const (
@@ -119,10 +120,7 @@ func (s *Service) RunRunner(ctx context.Context) {
 		if !s.syncRuns(ctx, boot) {
 			continue
 		}
-		select {
-		case <-changed:
-		case <-ctx.Done():
-		}
+		_ = notify.Wait(ctx, changed) // the loop ends with ctx
 	}
 }
 

@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 	"sync"
+
+	"github.com/holdfast-ha/holdfast/internal/notify"
 )
 
 // Fault is how a disk treats requests.
@@ -51,10 +53,8 @@ func (e *Export) admit(ctx context.Context) error {
 		case Fails:
 			return errors.New("injected I/O error")
 		}
-		select {
-		case <-changed:
-		case <-ctx.Done():
-			return ctx.Err()
+		if err := notify.Wait(ctx, changed); err != nil {
+			return err
 		}
 	}
 }

@@ -8,6 +8,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/crm/hosts"
 	"github.com/holdfast-ha/holdfast/crm/internal/lab/blockdev"
+	"github.com/holdfast-ha/holdfast/internal/notify"
 )
 
 // responseLimit is how long a running machine may take to react to a fault.
@@ -75,7 +76,7 @@ func (m *Machine) SetDiskFault(fault blockdev.Fault, names ...string) {
 
 // applyDiskFaults passes the faults to the current process. The caller holds m.mu.
 func (m *Machine) applyDiskFaults() {
-	if m.process == nil || !isClosed(m.process.configured) {
+	if m.process == nil || !notify.Closed(m.process.configured) {
 		return
 	}
 	for name, export := range m.process.exports {

@@ -15,6 +15,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/crm/internal/lab/blockdev"
 	"github.com/holdfast-ha/holdfast/crm/internal/lab/netdev"
+	"github.com/holdfast-ha/holdfast/internal/notify"
 )
 
 // State is what a machine is doing.
@@ -121,7 +122,7 @@ func (m *Machine) Boot(ctx context.Context) error {
 	case <-p.exited:
 		err = context.Cause(p.ctx)
 	case <-p.panicked:
-		if isClosed(p.booted) {
+		if notify.Closed(p.booted) {
 			return nil
 		}
 		err = errors.New("its kernel panicked")

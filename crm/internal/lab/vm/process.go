@@ -14,6 +14,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/crm/internal/lab/blockdev"
 	"github.com/holdfast-ha/holdfast/crm/internal/lab/guest"
+	"github.com/holdfast-ha/holdfast/internal/notify"
 	"github.com/holdfast-ha/holdfast/internal/thread"
 )
 
@@ -107,19 +108,10 @@ func (p *process) state() State {
 		return Off
 	case p.paused.Load():
 		return Paused
-	case isClosed(p.panicked):
+	case notify.Closed(p.panicked):
 		return Panicked
-	case isClosed(p.booted):
+	case notify.Closed(p.booted):
 		return Running
 	}
 	return Booting
-}
-
-func isClosed(c <-chan struct{}) bool {
-	select {
-	case <-c:
-		return true
-	default:
-		return false
-	}
 }

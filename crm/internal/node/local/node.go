@@ -95,11 +95,3 @@ func OutputOf(ctx context.Context, peer PeerFunc, node string, ask func(context.
 	defer cancel()
 	return ask(ctx, client)
 }
-
-// Nudge sends on a channel unless that would block.
-func Nudge(c chan<- struct{}) {
-	select {
-	case c <- struct{}{}:
-	default:
-	}
-}

@@ -13,6 +13,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/observe/history"
 	"github.com/holdfast-ha/holdfast/crm/internal/observe/trace"
 	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/internal/notify"
 	"github.com/holdfast-ha/holdfast/internal/sleep"
 )
 
@@ -127,10 +128,7 @@ func (w *worker) each(ctx context.Context, to recipient, n int, upTo uint64, abo
 }
 
 func (r *run) ring() {
-	select {
-	case r.moved <- struct{}{}:
-	default:
-	}
+	notify.Send(r.moved)
 }
 
 // episodes are those that are over, and the index before the first event that may belong to a later one.

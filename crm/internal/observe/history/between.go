@@ -10,6 +10,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/agents"
 	"github.com/holdfast-ha/holdfast/crm/alert"
+	"github.com/holdfast-ha/holdfast/crm/internal/lookup"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/fencing"
 	"github.com/holdfast-ha/holdfast/internal/plain"
@@ -73,7 +74,7 @@ func Between(before, after *state.State, news []alert.Event) []Event {
 		if f.Index > before.Index {
 			e := fenced(f)
 			if attempt := before.Fencing[f.Target]; attempt != nil && attempt.Since != 0 {
-				e.Ordered, e.TookMS = milli(attempt.Since), max(f.Ended-attempt.Since, 0)
+				e.Ordered, e.TookMS = lookup.Time(attempt.Since), max(f.Ended-attempt.Since, 0)
 			}
 			if f.Receipt != nil && f.Receipt.Class == fencing.Rebooted && before.Settings.Nodes[f.Target].Quarantine != after.Settings.Nodes[f.Target].Quarantine {
 				e.What += ", which counts towards automatic standby after repeated fencing"
@@ -206,7 +207,7 @@ func operation(before *state.State, orders []*state.Operation, e alert.Event) Ev
 	mount := false
 	for _, op := range orders {
 		if op.Node == e.Node && op.Action.Task == e.Task && op.Action.IntervalMS == e.Interval.Milliseconds() {
-			out.Why, out.Ordered, mount = reasons(before, &op.Action), milli(op.At), trait.Mount.Has(op.Class, op.Type)
+			out.Why, out.Ordered, mount = reasons(before, &op.Action), lookup.Time(op.At), trait.Mount.Has(op.Class, op.Type)
 		}
 	}
 	rec := policy.OpRecord{Operation: e.Task, RC: e.RC, ExpectedRC: e.Expected, Status: e.Status, ExitReason: e.Reason}
@@ -295,7 +296,7 @@ func done(task string) string {
 
 func fenced(f state.FenceRecord) Event {
 	e := Event{Kind: Fencing, By: f.Executor, Node: f.Target, Task: f.Action, Why: f.Reason, What: fmt.Sprintf("%s of node %s confirmed", f.Action, f.Target)}
-	e.Ordered, e.TookMS = milli(f.Begun), max(f.Ended-f.Begun, 0)
+	e.Ordered, e.TookMS = lookup.Time(f.Begun), max(f.Ended-f.Begun, 0)
 	if !f.OK {
 		e.What, e.Failed = fmt.Sprintf("%s of node %s failed: %s", f.Action, f.Target, f.Error), true
 	} else if f.Action != policy.TaskOn {

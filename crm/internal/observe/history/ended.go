@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/holdfast-ha/holdfast/agents"
+	"github.com/holdfast-ha/holdfast/crm/internal/lookup"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/policy"
 )
@@ -60,7 +61,7 @@ func brokenOff(before, after *state.State) (out []Event) {
 	for _, op := range before.Pending {
 		if a := op.Action; slices.Contains(nodes, op.Node) && state.Changes(a.Task) {
 			out = append(out, Event{
-				Kind: Resource, By: op.Node, Node: op.Node, Resource: a.HistoryID, Task: a.Task, Failed: true, Ordered: milli(op.At),
+				Kind: Resource, By: op.Node, Node: op.Node, Resource: a.HistoryID, Task: a.Task, Failed: true, Ordered: lookup.Time(op.At),
 				What: fmt.Sprintf("%s of %s on %s has no result: the node's daemon exited during the operation", a.Task, a.HistoryID, op.Node),
 			})
 		}
@@ -102,7 +103,7 @@ func failedNotifications(before, after *state.State, cmd *state.Command) (out []
 			continue
 		}
 		out = append(out, Event{
-			Kind: Resource, By: r.Node, Node: r.Node, Resource: r.Resource, Task: policy.TaskNotify, Failed: true, Ordered: milli(op.At),
+			Kind: Resource, By: r.Node, Node: r.Node, Resource: r.Resource, Task: policy.TaskNotify, Failed: true, Ordered: lookup.Time(op.At),
 			What: fmt.Sprintf("notification of %s on %s (%s) failed: %s", r.Resource, r.Node, op.Action.Detail, resultText(r.Record)),
 		})
 	}

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/crm/alert"
+	"github.com/holdfast-ha/holdfast/crm/internal/lookup"
 	"github.com/holdfast-ha/holdfast/crm/internal/node/standalone"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/internal/plain"
@@ -42,7 +43,7 @@ func Entry(before, after *state.State, cmd *state.Command, news []alert.Event) [
 		more = append(more, e)
 	}
 	for _, e := range more {
-		e.Place, e.Part, e.At = Place{after.Term, after.Index}, len(events), milli(after.Clock)
+		e.Place, e.Part, e.At = Place{after.Term, after.Index}, len(events), lookup.Time(after.Clock)
 		e.What, e.Why = plain.OneLine(e.What), plain.OneLine(e.Why)
 		events = append(events, e)
 	}
@@ -59,7 +60,7 @@ func takeOver(events []Event, before *state.State, cmd *state.Command) {
 		e.Part = i
 		switch {
 		case e.Turn == Lost && o.Heard != 0:
-			e.Ordered, e.Why = milli(o.Begun), "its last heartbeat was at "+milli(o.Heard).Format("15:04:05 MST")
+			e.Ordered, e.Why = lookup.Time(o.Begun), "its last heartbeat was at "+lookup.Time(o.Heard).Format("15:04:05 MST")
 		case e.Kind == Change && e.Turn == "":
 			if e.Task = TaskTakeOver; before.Nodes[cmd.By] != nil && len(before.Nodes) > 2 {
 				e.Why = "only these two nodes had a vote at that time"
@@ -67,16 +68,8 @@ func takeOver(events []Event, before *state.State, cmd *state.Command) {
 		}
 	}
 	if len(events) > 0 {
-		events[0].LastHeard = milli(o.Heard)
+		events[0].LastHeard = lookup.Time(o.Heard)
 	}
-}
-
-// milli is the time for Unix milliseconds, and the zero time for 0.
-func milli(ms int64) time.Time {
-	if ms == 0 {
-		return time.Time{}
-	}
-	return time.UnixMilli(ms).UTC()
 }
 
 // explain adds why a node went and since when it was silent, whether one that joins has booted, and
@@ -100,10 +93,10 @@ func explain(e *Event, before, after *state.State, cmd *state.Command) {
 	case e.Kind == Fencing:
 		e.Why = cmp.Or(failedStop(after, before.Nodes[e.Node]), e.Why)
 	case e.Kind == Change && cmd.AddRule != nil && cmd.AddRule.Expires != 0:
-		e.What += ", until " + milli(1000*cmd.AddRule.Expires).Format("2006-01-02 15:04:05 MST")
+		e.What += ", until " + lookup.Time(1000*cmd.AddRule.Expires).Format("2006-01-02 15:04:05 MST")
 	case e.Kind != Node:
 	case cmd.Lost != nil:
-		e.Why, e.LastHeard = cmd.Lost.Why, milli(cmd.Lost.Heard)
+		e.Why, e.LastHeard = cmd.Lost.Why, lookup.Time(cmd.Lost.Heard)
 	case cmd.FenceBegin != nil:
 		e.Why = "it is being fenced"
 	case cmd.FenceEnd != nil, cmd.Recovered != nil:
@@ -127,7 +120,7 @@ func whyCleaned(before *state.State, cmd *state.Command) string {
 		return ""
 	case c.Forget:
 		return "automatic: the resource's recorded state on the node is out of date"
-	case c.Operation == "" && milli(cmd.At).Sub(milli(before.Config.At)).Abs() < justNow:
+	case c.Operation == "" && lookup.Time(cmd.At).Sub(lookup.Time(before.Config.At)).Abs() < justNow:
 		return "automatic: the configuration has changed"
 	case c.Operation == "":
 		return "automatic: the failure has expired, or the resource's configuration has changed"
@@ -164,7 +157,7 @@ func unaudited(before, after *state.State, cmd *state.Command) (Event, bool) {
 
 func regained(r *state.Regained) Event {
 	without := time.Duration(r.WithoutMS) * time.Millisecond
-	why := fmt.Sprintf("it had no quorum for %v from %s", without.Round(100*time.Millisecond), milli(r.Since).Format("2006-01-02 15:04:05 MST"))
+	why := fmt.Sprintf("it had no quorum for %v from %s", without.Round(100*time.Millisecond), lookup.Time(r.Since).Format("2006-01-02 15:04:05 MST"))
 	if r.Why != "" {
 		why += ", when " + r.Why
 	}

@@ -26,20 +26,7 @@ type Page struct {
 // Changed is closed when there are new events, when a gap opens or closes, and when the
 // quorum comes or goes. Take it before calling Next.
 func (s *Store) Changed() <-chan struct{} {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if s.changed == nil {
-		s.changed = make(chan struct{})
-	}
-	return s.changed
-}
-
-// wakeFollowers needs mu.
-func (s *Store) wakeFollowers() {
-	if s.changed != nil {
-		close(s.changed)
-		s.changed = nil
-	}
+	return s.changed.Next()
 }
 
 // remember needs mu. Pages share the slice, so its elements are never moved.
@@ -49,7 +36,7 @@ func (s *Store) remember(events []Event) {
 		s.recentAfter = s.recent[extra-1].Cursor()
 		s.recent = slices.Clone(s.recent[extra:])
 	}
-	s.wakeFollowers()
+	s.changed.Notify()
 }
 
 // End is the cursor after everything that has happened so far.
@@ -65,7 +52,7 @@ func (s *Store) SetCutOff(since time.Time) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.cutOff = since
-	s.wakeFollowers()
+	s.changed.Notify()
 }
 
 // CutOff is what SetCutOff was last told.

@@ -72,7 +72,7 @@ func (s *Store) Jumped(to Place) {
 	s.gaps = append(s.gaps, Gap{After: s.newest, Until: to})
 	s.newest, s.stale = to, true
 	s.endAt(pastEntry(to))
-	s.wakeFollowers()
+	s.changed.Notify()
 	s.ring()
 }
 
@@ -135,7 +135,7 @@ func (s *Store) fill(g Gap, events []Event, whole bool) error {
 	if !whole {
 		s.addHole(g)
 	}
-	s.wakeFollowers()
+	s.changed.Notify()
 	s.mu.Unlock()
 	err := s.saveKnown()
 	s.mu.Lock()

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/crm/control"
+	"github.com/holdfast-ha/holdfast/crm/internal/lookup"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 	"github.com/holdfast-ha/holdfast/policy"
@@ -62,7 +63,7 @@ const justNow = 5 * time.Second
 // is no entry of the log.
 func banJustEnded(s *state.State, a *policy.Action) bool {
 	return slices.ContainsFunc(s.Settings.Rules, func(r state.ManualRule) bool {
-		ago := milli(s.Clock).Sub(time.Unix(r.Expires, 0))
+		ago := lookup.Time(s.Clock).Sub(time.Unix(r.Expires, 0))
 		return r.Node == a.Node && strings.HasPrefix(r.Score, "-") && ago >= 0 && ago < justNow && control.Related(s, r.Resource)[state.BaseName(a.Resource)]
 	})
 }

@@ -10,6 +10,7 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
+	"github.com/holdfast-ha/holdfast/internal/notify"
 	"github.com/holdfast-ha/holdfast/internal/sleep"
 )
 
@@ -53,7 +54,7 @@ type Store struct {
 	recentAfter Cursor
 	end         Cursor
 	cutOff      time.Time
-	changed     chan struct{}
+	changed     notify.Broadcast
 }
 
 // Open reads a folder, and makes it if there is none.
@@ -110,10 +111,7 @@ func (s *Store) Note(events []Event) {
 }
 
 func (s *Store) ring() {
-	select {
-	case s.wake <- struct{}{}:
-	default:
-	}
+	notify.Send(s.wake)
 }
 
 // Run writes what was noted, in batches, until ctx ends.

@@ -13,6 +13,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/node/backend"
 	"github.com/holdfast-ha/holdfast/crm/internal/sites/protocol"
 	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/internal/notify"
 )
 
 const (
@@ -57,10 +58,7 @@ func (l *Link) Last() *apitypes.Sites { return l.last.Load() }
 
 // hurry makes this node take the next steps without waiting for the leader.
 func (l *Link) hurry() {
-	select {
-	case l.wake <- struct{}{}:
-	default:
-	}
+	notify.Send(l.wake)
 }
 
 // Run takes steps until ctx ends. Without a site block it sets no timer.

@@ -12,6 +12,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/crm/internal/store/auth"
 	"github.com/holdfast-ha/holdfast/crm/internal/store/kv"
+	"github.com/holdfast-ha/holdfast/internal/notify"
 )
 
 // A lock or an election is a queue of keys named NAME/LEASE, ordered by create revision. Clients that implement
@@ -134,10 +135,7 @@ func (s *Server) addWaiter(ctx context.Context, w *kv.Watch) error {
 func (s *Server) watchUntil(ctx context.Context, w *kv.Watch, permitted rule, done func(*mvccpb.Event) bool) error {
 	woken := make(chan struct{}, 1)
 	w.Wake = func() {
-		select {
-		case woken <- struct{}{}:
-		default:
-		}
+		notify.Send(woken)
 	}
 	if err := s.addWaiter(ctx, w); err != nil {
 		return err

@@ -16,6 +16,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/access/accounts"
 	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
 	"github.com/holdfast-ha/holdfast/crm/internal/store/kv"
+	"github.com/holdfast-ha/holdfast/internal/notify"
 	"github.com/holdfast-ha/holdfast/internal/plain"
 	"github.com/holdfast-ha/holdfast/internal/proc"
 )
@@ -123,10 +124,7 @@ func (g *guard) await(ctx context.Context, known apitypes.LockClaim) (apitypes.L
 		return c, nil
 	}
 	for changed := g.k.store.Changed(); ctx.Err() == nil && g.k.store.Store().Get(first.Key) != nil; changed = g.k.store.Changed() {
-		select {
-		case <-changed:
-		case <-ctx.Done():
-		}
+		_ = notify.Wait(ctx, changed) // the loop ends with ctx
 	}
 	c, _ = g.claim()
 	return c, nil

@@ -17,6 +17,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/store/lane"
 	"github.com/holdfast-ha/holdfast/crm/internal/store/znode"
 	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/internal/notify"
 	"github.com/holdfast-ha/holdfast/internal/panics"
 	"github.com/holdfast-ha/holdfast/membership/core"
 )
@@ -42,7 +43,7 @@ type Copy struct {
 
 	watching sync.Mutex
 	watches  *kv.Watches
-	changed  chan struct{} // nil: nobody waits
+	changed  notify.Broadcast // nil: nobody waits
 	revoked  chan struct{}
 }
 
@@ -298,10 +299,7 @@ func (c *Copy) publish(s *kv.Store) {
 		c.revoked = make(chan struct{})
 	}
 	c.watches.Advance(s)
-	if c.changed != nil {
-		close(c.changed)
-		c.changed = nil
-	}
+	c.changed.Notify()
 }
 
 // FollowTree has f told of the present tree, and then of each step, before the step's batch is answered.
@@ -314,12 +312,7 @@ func (c *Copy) FollowTree(f func([]znode.Step)) {
 
 // Changed is closed when there is a later store. Take it before reading Store.
 func (c *Copy) Changed() <-chan struct{} {
-	c.watching.Lock()
-	defer c.watching.Unlock()
-	if c.changed == nil {
-		c.changed = make(chan struct{})
-	}
-	return c.changed
+	return c.changed.Next()
 }
 
 // Revoked is closed when a user may have lost access. Take it before checking permissions.

@@ -3,6 +3,8 @@ package replica
 import (
 	"sync/atomic"
 	"time"
+
+	"github.com/holdfast-ha/holdfast/internal/notify"
 )
 
 const (
@@ -23,7 +25,7 @@ func newGroup() *group { return &group{complete: make(chan struct{}, 1)} }
 // arrive counts a new request.
 func (g *group) arrive() {
 	if g.missing.Add(-1) == 0 {
-		notify(g.complete)
+		notify.Send(g.complete)
 	}
 }
 

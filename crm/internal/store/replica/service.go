@@ -16,6 +16,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/store/settings"
 	"github.com/holdfast-ha/holdfast/crm/internal/store/share"
 	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/internal/notify"
 	"github.com/holdfast-ha/holdfast/membership"
 	"github.com/holdfast-ha/holdfast/membership/core"
 )
@@ -85,13 +86,6 @@ func (s *Service) Run(ctx context.Context) {
 	loops.Wait()
 }
 
-func notify(notifier chan struct{}) {
-	select {
-	case notifier <- struct{}{}:
-	default:
-	}
-}
-
 // Do carries out an operation. A transaction must have passed [kv.Check].
 func (s *Service) Do(ctx context.Context, op kv.Op) kv.Result { return s.Begin(op)(ctx) }
 
@@ -114,7 +108,7 @@ func (s *Service) BeginFor(holder share.Holder, op kv.Op) func(context.Context) 
 		s.mu.Unlock()
 	}
 	s.writers.arrive()
-	if notify(s.writes); err != nil {
+	if notify.Send(s.writes); err != nil {
 		answer <- kv.Result{Err: err}
 	}
 	return func(ctx context.Context) kv.Result {
@@ -206,7 +200,7 @@ func (s *Service) Latest(ctx context.Context) (*kv.Store, error) {
 	s.mu.Lock()
 	if s.barrier == nil {
 		s.barrier = &barrier{done: make(chan struct{})}
-		notify(s.reads)
+		notify.Send(s.reads)
 	}
 	b := s.barrier
 	b.reads++

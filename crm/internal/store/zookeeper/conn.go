@@ -12,6 +12,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/crm/internal/store/tlsfiles"
 	"github.com/holdfast-ha/holdfast/crm/internal/store/zkserve"
+	"github.com/holdfast-ha/holdfast/internal/notify"
 )
 
 // conn joins a socket to its connection in the core.
@@ -40,9 +41,9 @@ func (s *Server) accept(socket net.Conn, port Port) *conn {
 			end()
 		}
 		if !c.answering || woken.Closed() {
-			notify(c.output)
+			notify.Send(c.output)
 		}
-		notify(c.resume)
+		notify.Send(c.resume)
 	}}
 	rand.Read(peer.Random[:])
 	if s.do(func(now time.Time) { c.c = s.core.Accept(now, peer) }); life.Err() != nil {
@@ -50,13 +51,6 @@ func (s *Server) accept(socket net.Conn, port Port) *conn {
 		return nil
 	}
 	return c
-}
-
-func notify(notifier chan struct{}) {
-	select {
-	case notifier <- struct{}{}:
-	default:
-	}
 }
 
 func (c *conn) close() { c.do(func(time.Time) { c.core.Close(c.c, "") }) }
@@ -129,7 +123,7 @@ func (c *conn) receive(now time.Time, frame []byte, idle bool) []byte {
 	if idle && c.c.Unsent() <= smallOutput {
 		return c.core.Output(now, c.c)
 	}
-	notify(c.output)
+	notify.Send(c.output)
 	return nil
 }
 
@@ -143,7 +137,7 @@ func (c *conn) flush(out []byte) {
 	}
 	c.do(func(now time.Time) {
 		if c.core.Flushed(now, c.c); c.c.Unsent() > 0 {
-			notify(c.output)
+			notify.Send(c.output)
 		}
 	})
 }

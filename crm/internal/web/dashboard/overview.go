@@ -11,6 +11,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/observe/history"
 	"github.com/holdfast-ha/holdfast/crm/internal/observe/metrics"
 	"github.com/holdfast-ha/holdfast/crm/internal/observe/timeline"
+	"github.com/holdfast-ha/holdfast/internal/notify"
 )
 
 const (
@@ -61,7 +62,7 @@ func newOverview(f api.Feed, c *api.Client) *overview {
 
 func (o *overview) close() {
 	o.mu.Lock()
-	if !isClosed(o.closed) {
+	if !notify.Closed(o.closed) {
 		close(o.closed)
 	}
 	o.mu.Unlock()
@@ -94,7 +95,7 @@ func (o *overview) read(spare bool) {
 	o.reading.Lock()
 	defer o.reading.Unlock()
 	age := time.Since(o.readAt)
-	news := o.changed == nil || isClosed(o.changed)
+	news := o.changed == nil || notify.Closed(o.changed)
 	if news && spare && age < 4*o.cost || !news && age < max(maxAge, 100*o.cost) {
 		return
 	}
@@ -150,7 +151,7 @@ func (o *overview) measured() *frame {
 	soon, done := context.WithTimeout(context.Background(), slowReading)
 	defer done()
 	o.mu.Lock()
-	if !isClosed(o.closed) {
+	if !notify.Closed(o.closed) {
 		o.work.Go(func() { o.measure(); done() })
 	}
 	o.mu.Unlock()
@@ -185,7 +186,7 @@ func (o *overview) watch() (leave func()) {
 	if o.viewers++; o.viewers == 1 {
 		stop := make(chan struct{})
 		o.stop, o.watched = stop, time.Now()
-		if !isClosed(o.closed) {
+		if !notify.Closed(o.closed) {
 			o.work.Go(func() { o.repeat(stop, func() { o.read(true) }) })
 			o.work.Go(func() { o.repeat(stop, o.listen) })
 			o.work.Go(func() { o.repeat(stop, o.measure) })
@@ -212,15 +213,6 @@ func (o *overview) repeat(stop <-chan struct{}, step func()) {
 		case <-o.closed:
 			return
 		}
-	}
-}
-
-func isClosed(c <-chan struct{}) bool {
-	select {
-	case <-c:
-		return true
-	default:
-		return false
 	}
 }
 

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/holdfast-ha/holdfast/crm/state/internal/tree"
+	"github.com/holdfast-ha/holdfast/internal/lists"
 	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 	"github.com/holdfast-ha/holdfast/policy"
 )
@@ -49,10 +50,7 @@ func (p *configDiff) remains() []Removal {
 // addNewcomers lets what was not there before wait for what it is tied to: a new
 // database does not start without its file system.
 func (p *configDiff) addNewcomers(r *Removal) {
-	waits := map[string]bool{}
-	for _, name := range r.Waits {
-		waits[name] = true
-	}
+	waits := lists.Set(r.Waits)
 	for more := len(waits) > 0; more; {
 		more = false
 		for _, ties := range p.ties {

@@ -5,6 +5,7 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/holdfast-ha/holdfast/internal/lists"
 	"github.com/holdfast-ha/holdfast/internal/nearest"
 	"github.com/holdfast-ha/holdfast/policy"
 )
@@ -186,10 +187,7 @@ func (r *Resource) AddOps(ops ...policy.Op) error {
 // configuration, and only a name that resembles a defined one counts as a mistake.
 func (c *Cluster) CheckReferences(outside []string) error {
 	var defined []string
-	known := map[string]bool{} // outside, or unlike all others
-	for _, id := range outside {
-		known[id] = true
-	}
+	known := lists.Set(outside) // outside, or unlike all others
 	for _, k := range c.Config.Constraints {
 		if ConstraintPos(k).Line > 0 {
 			continue // from a CIB, which is taken as it stands

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/crm/internal/observe/metrics"
+	"github.com/holdfast-ha/holdfast/internal/parallel"
 )
 
 // Series answers a query for any members.
@@ -77,7 +78,7 @@ func (g *Gauge) gather(ctx context.Context, nodes []string, plot *metrics.Plot) 
 	for _, node := range nodes {
 		out[node] = answer{Error: "it is not a member"}
 	}
-	for i, a := range atOnce(asked, func(m Member) answer { return g.about(ctx, m, members, question{m.Name, plot}) }) {
+	for i, a := range parallel.Map(asked, func(m Member) answer { return g.about(ctx, m, members, question{m.Name, plot}) }) {
 		out[asked[i].Name] = a
 	}
 	return out
@@ -93,21 +94,11 @@ func (g *Gauge) about(ctx context.Context, m Member, members []Member, q questio
 		}
 	}
 	// Members may have come up between it and its keepers since.
-	for _, copied := range atOnce(after(members, m.Name, 2*keepers), func(keeper string) answer { return g.ask(ctx, keeper, q) }) {
+	for _, copied := range parallel.Map(after(members, m.Name, 2*keepers), func(keeper string) answer { return g.ask(ctx, keeper, q) }) {
 		if copied.Newest > best.Newest || copied.Newest == best.Newest && copied.Frames > best.Frames {
 			copied.Error = best.Error
 			best = copied
 		}
 	}
 	return best
-}
-
-func atOnce[T any](of []T, ask func(T) answer) []answer {
-	answers := make([]answer, len(of))
-	var all sync.WaitGroup
-	for i, one := range of {
-		all.Go(func() { answers[i] = ask(one) })
-	}
-	all.Wait()
-	return answers
 }

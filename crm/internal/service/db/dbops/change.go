@@ -18,6 +18,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/internal/datagate"
 	"github.com/holdfast-ha/holdfast/internal/mapkeys"
+	"github.com/holdfast-ha/holdfast/internal/notify"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -119,10 +120,7 @@ func awaitReprobe(r *ops.Request, ctx context.Context, name, node string) {
 			return state.BaseName(id) == name && n.History[id].Look && n.History[id].Last != nil
 		})
 		if due {
-			select {
-			case <-changed:
-			case <-ctx.Done():
-			}
+			_ = notify.Wait(ctx, changed) // the loop ends with ctx
 		}
 	}
 }

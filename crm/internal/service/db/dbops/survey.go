@@ -12,6 +12,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/internal/datagate"
 	"github.com/holdfast-ha/holdfast/internal/lists"
+	"github.com/holdfast-ha/holdfast/internal/parallel"
 )
 
 // readingLimit is how long a node has to report its server's position.
@@ -27,7 +28,7 @@ type surveyed struct {
 
 // Databases describes the databases of the built-in agents, with positions that their servers report now.
 func Databases(r *ops.Request, status *apitypes.Status) []apitypes.Database {
-	return ops.AtOnce(builtInDatabases(r, status), func(d apitypes.Database) apitypes.Database { return surveyDatabase(r, d).Database })
+	return parallel.Map(builtInDatabases(r, status), func(d apitypes.Database) apitypes.Database { return surveyDatabase(r, d).Database })
 }
 
 func builtInDatabases(r *ops.Request, status *apitypes.Status) []apitypes.Database {
@@ -72,7 +73,7 @@ func surveyDatabase(r *ops.Request, d apitypes.Database) surveyed {
 		}
 		return c
 	}
-	s.Copies = ops.AtOnce(s.Instances, ask)
+	s.Copies = parallel.Map(s.Instances, ask)
 	for n := range s.Instances {
 		i := &s.Instances[n]
 		if i.Role == apitypes.Primary && i.State != apitypes.InstanceUnknown {

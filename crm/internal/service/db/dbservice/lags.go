@@ -13,6 +13,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/service/drbd/restore"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/internal/datagate"
+	"github.com/holdfast-ha/holdfast/internal/notify"
 	"github.com/holdfast-ha/holdfast/internal/sleep"
 	"github.com/holdfast-ha/holdfast/policy"
 )
@@ -111,9 +112,7 @@ func (s *Service) Run(ctx context.Context) {
 				askers.Go(func() { s.askLags(asking, source) })
 			}
 		}
-		select {
-		case <-changed:
-		case <-ctx.Done():
+		if notify.Wait(ctx, changed) != nil {
 			return
 		}
 	}

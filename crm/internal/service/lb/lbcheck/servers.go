@@ -63,7 +63,7 @@ func tryServers(r *precheck.Round, before, after *policy.Config, addresses map[s
 		t := &serverTrial{resource: res.ID, node: v.Director(res.ID), config: after, own: own, service: s, members: v.Members(s)}
 		old, runs := lb.Service(state.FindResource(before, res.ID))
 		targets, checks := targetsOf(s, t.members), check.Text(s.Checks...)
-		moved := !maps.Equal(setOf(targets), setOf(targetsOf(old, v.Members(old))))
+		moved := !maps.Equal(lists.Set(targets), lists.Set(targetsOf(old, v.Members(old))))
 		newProtocol := slices.ContainsFunc(s.Listen, func(l balance.Listen) bool {
 			return !slices.ContainsFunc(old.Listen, func(o balance.Listen) bool { return o.Protocol == l.Protocol })
 		})
@@ -72,7 +72,7 @@ func tryServers(r *precheck.Round, before, after *policy.Config, addresses map[s
 			return
 		case checks != check.Text(old.Checks...):
 			t.at = static.ParamPos(*res, "checks")
-		case moved, !maps.Equal(setOf(t.members), setOf(v.Members(old))): // also by name: a drain ends with its server's name
+		case moved, !maps.Equal(lists.Set(t.members), lists.Set(v.Members(old))): // also by name: a drain ends with its server's name
 			t.at = static.ParamPos(*res, "server", "port", "servers")
 		case newProtocol:
 			t.at = static.ParamPos(*res, "listen")
@@ -104,14 +104,6 @@ func (t *serverTrial) question() precheck.Question {
 
 func targetsOf(s balance.Service, members []balance.Server) []check.Target {
 	return lists.Map(members, s.Target)
-}
-
-func setOf[T comparable](list []T) map[T]bool {
-	set := map[T]bool{}
-	for _, item := range list {
-		set[item] = true
-	}
-	return set
 }
 
 // failedServers tells of the servers that did not pass.

@@ -15,6 +15,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/service/lb"
 	"github.com/holdfast-ha/holdfast/crm/internal/service/lb/lbcheck"
 	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/internal/notify"
 	"github.com/holdfast-ha/holdfast/internal/sleep"
 	"github.com/holdfast-ha/holdfast/membership/core"
 	"github.com/holdfast-ha/holdfast/membership/wire"
@@ -121,7 +122,7 @@ func (s *Firewall) Run(ctx context.Context) {
 	}
 	reloaded := make(chan struct{}, 1)
 	s.spawn(func() {
-		if err := balance.WatchFirewall(ctx, func() { local.Nudge(reloaded) }); err != nil {
+		if err := balance.WatchFirewall(ctx, func() { notify.Send(reloaded) }); err != nil {
 			s.Log.Debug("cannot watch for firewall changes; polling instead", "error", err)
 		}
 	})
@@ -151,7 +152,7 @@ func (w *firewallWatch) look() {
 		w.objections.Store(nil)
 		return
 	}
-	local.Nudge(w.wanted)
+	notify.Send(w.wanted)
 	now, generation, forwarding := time.Now(), balance.FirewallGeneration(), balance.Forwarding()
 	if now.After(w.rests) && (generation != w.generation || forwarding != w.forwarding || now.After(w.due)) {
 		w.generation, w.forwarding = generation, forwarding
