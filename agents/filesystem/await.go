@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/agents"
+	"github.com/holdfast-ha/holdfast/internal/notify"
 )
 
 // reappears is how often Await looks for what a start has lacked.
@@ -19,10 +20,8 @@ func (a *Agent) Await(ctx context.Context, req agents.Request) bool {
 	tick := time.NewTicker(reappears)
 	defer tick.Stop()
 	for {
-		select {
-		case <-ctx.Done():
+		if notify.Wait(ctx, tick.C) != nil {
 			return false
-		case <-tick.C:
 		}
 		if c, _ := a.read(req.Params); a.complete(c) {
 			return true

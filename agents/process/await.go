@@ -7,6 +7,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/holdfast-ha/holdfast/internal/notify"
 	"github.com/holdfast-ha/holdfast/internal/proc"
 )
 
@@ -58,10 +59,8 @@ func poll(ctx context.Context, id identity) bool {
 	tick := time.NewTicker(50 * time.Millisecond)
 	defer tick.Stop()
 	for lives(id) {
-		select {
-		case <-ctx.Done():
+		if notify.Wait(ctx, tick.C) != nil {
 			return false
-		case <-tick.C:
 		}
 	}
 	return true

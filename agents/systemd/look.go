@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/godbus/dbus/v5"
+	"github.com/holdfast-ha/holdfast/internal/notify"
 	"golang.org/x/sys/unix"
 )
 
@@ -147,10 +148,8 @@ func (l *link) getAll(ctx context.Context, path dbus.ObjectPath, wanted []proper
 	}
 	var first error
 	for i, c := range calls {
-		select {
-		case <-c.Done:
-		case <-ctx.Done():
-			return ctx.Err()
+		if err := notify.Wait(ctx, c.Done); err != nil {
+			return err
 		}
 		err := c.Err
 		if err == nil {
@@ -264,10 +263,8 @@ func (a *Agent) awaitChange(ctx context.Context, u unit, accept func(snapshot) b
 		if s = now; accept(s) {
 			return s, nil
 		}
-		select {
-		case <-sub.dirty:
-		case <-ctx.Done():
-			return s, ctx.Err()
+		if err := notify.Wait(ctx, sub.dirty); err != nil {
+			return s, err
 		}
 	}
 }

@@ -20,6 +20,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/render"
 	"github.com/holdfast-ha/holdfast/fencing"
 	"github.com/holdfast-ha/holdfast/internal/durable"
+	"github.com/holdfast-ha/holdfast/internal/notify"
 	"github.com/holdfast-ha/holdfast/internal/plain"
 )
 
@@ -275,10 +276,8 @@ func (c *call) keepShowing(ctx context.Context, d display, every time.Duration) 
 				return err
 			}
 		}
-		select {
-		case <-ctx.Done():
+		if notify.Wait(ctx, tick.C) != nil {
 			return nil
-		case <-tick.C:
 		}
 	}
 }

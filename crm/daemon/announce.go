@@ -10,6 +10,7 @@ import (
 	"github.com/holdfast-ha/holdfast/agents/vip"
 	"github.com/holdfast-ha/holdfast/crm/internal/node/local"
 	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/internal/notify"
 	"github.com/holdfast-ha/holdfast/internal/sleep"
 	"github.com/holdfast-ha/holdfast/membership"
 	"github.com/holdfast-ha/holdfast/membership/core"
@@ -66,10 +67,8 @@ func (s *addressService) announceAfterDoubts(ctx context.Context) {
 			s.announce(ctx)
 		}
 		_ = sleep.For(ctx, min(50*took, time.Second)) // with thousands of addresses, a look at each entry would cost more than the entries
-		select {
-		case <-ctx.Done():
+		if notify.Wait(ctx, changed) != nil {
 			return
-		case <-changed:
 		}
 	}
 }

@@ -20,6 +20,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/fleet/delivery"
 	"github.com/holdfast-ha/holdfast/crm/internal/fleet/filecheck"
 	"github.com/holdfast-ha/holdfast/crm/internal/jobs/jobcheck"
+	"github.com/holdfast-ha/holdfast/crm/internal/node/local"
 	"github.com/holdfast-ha/holdfast/crm/internal/service/lb/lbcheck"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/membership/core"
@@ -33,22 +34,12 @@ func (d *Daemon) Check(ctx context.Context, node string, questions []precheck.Qu
 		defer cancel()
 		return d.cfg.machine(node, d.agents.Lookup).Answer(ctx, questions), nil
 	}
-	client, err := d.peer(node)
-	if err != nil {
-		return nil, err
-	}
-	defer client.Close()
-	return client.Check(ctx, questions, limit)
+	return local.Ask(d.peer, node, func(c *api.Client) ([]precheck.Answer, error) { return c.Check(ctx, questions, limit) })
 }
 
 // Describe asks another member for an agent.
 func (d *Daemon) Describe(ctx context.Context, node, agent string) (*agents.Metadata, error) {
-	client, err := d.peer(node)
-	if err != nil {
-		return nil, err
-	}
-	defer client.Close()
-	return client.Agent(ctx, agent)
+	return local.Ask(d.peer, node, func(c *api.Client) (*agents.Metadata, error) { return c.Agent(ctx, agent) })
 }
 
 // Ailments asks a member for its health problems.
@@ -56,12 +47,7 @@ func (d *Daemon) Ailments(ctx context.Context, node string) ([]string, error) {
 	if node == d.name {
 		return d.Cluster().Ailments(), nil
 	}
-	client, err := d.peer(node)
-	if err != nil {
-		return nil, err
-	}
-	defer client.Close()
-	return client.Ailments(ctx)
+	return local.Ask(d.peer, node, func(c *api.Client) ([]string, error) { return c.Ailments(ctx) })
 }
 
 // disk reports the usage of the file system that holds this node's state. It does no disk I/O.

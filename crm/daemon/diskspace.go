@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/crm/internal/fault"
+	"github.com/holdfast-ha/holdfast/internal/notify"
 	"github.com/holdfast-ha/holdfast/membership/storage"
 )
 
@@ -24,9 +25,7 @@ func (s *storeService) runReserve(ctx context.Context) {
 		if me := s.Machine.State().Nodes[s.Name]; me != nil && me.DiskIsFull() != (found != nil) {
 			s.publishFaults(ctx)
 		}
-		select {
-		case <-tick.C:
-		case <-ctx.Done():
+		if notify.Wait(ctx, tick.C) != nil {
 			return
 		}
 	}

@@ -12,6 +12,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/finding"
 	"github.com/holdfast-ha/holdfast/crm/internal/observe/history"
 	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/internal/notify"
 	"github.com/holdfast-ha/holdfast/membership/core"
 )
 
@@ -129,12 +130,7 @@ func (d *Daemon) runLinkFaults(ctx context.Context) {
 	tick := time.NewTicker(linkGrace)
 	defer tick.Stop()
 	var last fault.List
-	for {
-		select {
-		case <-ctx.Done():
-			return
-		case <-tick.C:
-		}
+	for notify.Wait(ctx, tick.C) == nil {
 		view, me := d.member.View(), d.machine.State().Nodes[d.name]
 		if !view.Quorum || me == nil || me.Phase != state.PhaseMember {
 			continue

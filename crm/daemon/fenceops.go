@@ -17,6 +17,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/fencing"
 	"github.com/holdfast-ha/holdfast/fencing/executor"
+	"github.com/holdfast-ha/holdfast/internal/notify"
 	"github.com/holdfast-ha/holdfast/internal/reserve"
 )
 
@@ -138,9 +139,7 @@ func (d *Daemon) beats(ctx context.Context, target string) (<-chan fencing.Targe
 			case <-ctx.Done():
 				return
 			}
-			select {
-			case <-tick.C:
-			case <-ctx.Done():
+			if notify.Wait(ctx, tick.C) != nil {
 				return
 			}
 		}
@@ -187,9 +186,7 @@ func (d *Daemon) awaitOldAgents(ctx context.Context) error {
 		case !errors.Is(err, unix.EWOULDBLOCK) && !errors.Is(err, unix.EINTR):
 			return fmt.Errorf("%s: %w", d.fenceLock.Name(), err)
 		}
-		select {
-		case <-tick.C:
-		case <-ctx.Done():
+		if notify.Wait(ctx, tick.C) != nil {
 			return fmt.Errorf("a fence agent started by a previous daemon has not exited: find it with 'fuser %s' and kill it, or reboot this machine", d.fenceLock.Name())
 		}
 	}

@@ -12,6 +12,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/fencing/sbd"
 	"github.com/holdfast-ha/holdfast/fencing/watcher"
+	"github.com/holdfast-ha/holdfast/internal/notify"
 	"github.com/holdfast-ha/holdfast/internal/sleep"
 	"github.com/holdfast-ha/holdfast/policy"
 )
@@ -121,12 +122,7 @@ func (d *Daemon) renewLease(ctx context.Context) error {
 func (d *Daemon) runLease(ctx context.Context) {
 	tick := time.NewTicker(leaseTick)
 	defer tick.Stop()
-	for {
-		select {
-		case <-tick.C:
-		case <-ctx.Done():
-			return
-		}
+	for notify.Wait(ctx, tick.C) == nil {
 		if !d.member.Replayed() {
 			continue
 		}

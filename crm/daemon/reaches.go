@@ -12,6 +12,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/service/reach"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/internal/echo"
+	"github.com/holdfast-ha/holdfast/internal/notify"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -45,12 +46,7 @@ func (s *pingService) run(ctx context.Context) {
 	var config *policy.Config
 	var addresses []string
 	tallies := map[string]reach.Tally{}
-	for {
-		select {
-		case <-ctx.Done():
-			return
-		case <-tick.C:
-		}
+	for notify.Wait(ctx, tick.C) == nil {
 		changed := s.Machine.Changed()
 		if now := s.Machine.State().Config.Policy; now != config {
 			config, addresses = now, reach.Addresses(reach.Needs(now))

@@ -12,6 +12,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/change/readiness"
 	"github.com/holdfast-ha/holdfast/crm/internal/node/local"
 	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/internal/notify"
 )
 
 // The scheduler has a goroutine of its own, since a dead disk can hold a question up for minutes.
@@ -44,12 +45,7 @@ func (s *readinessService) run(ctx context.Context) {
 	var version int64 // of the alerts
 	tick := time.NewTicker(readinessEvery)
 	defer tick.Stop()
-	for {
-		select {
-		case <-ctx.Done():
-			return
-		case <-tick.C:
-		}
+	for notify.Wait(ctx, tick.C) == nil {
 		st := s.Machine.State()
 		me := st.Nodes[s.Name]
 		if me == nil || me.Phase != state.PhaseMember || me.Incarnation != s.View().Incarnation {

@@ -56,9 +56,7 @@ func (d *Daemon) Rekey(ctx context.Context) error {
 	}
 	ctx, cancel := context.WithTimeout(ctx, rekeyLimit)
 	defer cancel()
-	select {
-	case <-d.keysSettled:
-	case <-ctx.Done():
+	if notify.Wait(ctx, d.keysSettled) != nil {
 		return &api.Error{Kind: api.NotApplicable, Message: "the last change of this node's keys is not finished: wait until `crm cluster status` shows all members up"}
 	}
 	self, err := d.storeNewKeys(ctx)
@@ -167,9 +165,7 @@ func (d *Daemon) keysInForce(ctx context.Context) bool {
 	tick := time.NewTicker(keysPoll)
 	defer tick.Stop()
 	for {
-		select {
-		case <-tick.C:
-		case <-ctx.Done():
+		if notify.Wait(ctx, tick.C) != nil {
 			return false
 		}
 		// An earlier daemon's update may still be on its way, and the other keys are needed if it arrives.

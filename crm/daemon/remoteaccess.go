@@ -138,10 +138,5 @@ func (d *Daemon) RefusalsFile() string { return filepath.Join(d.cfg.StateDir, "r
 
 // Refusals asks another member for the requests that it has refused.
 func (d *Daemon) Refusals(ctx context.Context, node string) ([]api.Refusal, error) {
-	client, err := d.peer(node)
-	if err != nil {
-		return nil, err
-	}
-	defer client.Close()
-	return client.Refusals(ctx)
+	return local.Ask(d.peer, node, func(c *api.Client) ([]api.Refusal, error) { return c.Refusals(ctx) })
 }

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/crm/api"
+	"github.com/holdfast-ha/holdfast/crm/internal/node/local"
 	"github.com/holdfast-ha/holdfast/crm/internal/node/nodelog"
 	"github.com/holdfast-ha/holdfast/crm/internal/observe/mask"
 )
@@ -22,12 +23,7 @@ var systemFiles = map[string]string{
 // Report asks a member, which may be this node, for its part of a report.
 func (d *Daemon) Report(ctx context.Context, node string, p nodelog.Period) (*api.NodeReport, error) {
 	if node != d.name {
-		client, err := d.peer(node)
-		if err != nil {
-			return nil, err
-		}
-		defer client.Close()
-		return client.Report(ctx, p)
+		return local.Ask(d.peer, node, func(c *api.Client) (*api.NodeReport, error) { return c.Report(ctx, p) })
 	}
 	r, c := ReportHere(ctx, d.cfg, p), d.Cluster()
 	r.Node, r.Index, r.Cluster, r.Problems = d.name, d.State().Index, &c, c.Ailments()

@@ -2,6 +2,7 @@ package executor
 
 import (
 	"context"
+	"maps"
 	"sync"
 	"time"
 
@@ -332,9 +333,7 @@ func (e *Executor) request(op *state.Operation, secrets secretValues) agents.Req
 	params, _ := secrets.reveal(a)
 	delete(params, policy.CheckParameter)
 	meta := map[string]string{"on_node": e.cfg.Node, "on_node_uuid": e.cfg.Node}
-	for k, v := range a.Meta {
-		meta[k] = v
-	}
+	maps.Copy(meta, a.Meta)
 	timeout := time.Duration(a.TimeoutMS) * time.Millisecond
 	if timeout <= 0 {
 		timeout = 20 * time.Second

@@ -32,7 +32,7 @@ type Observer struct {
 	mu      sync.Mutex
 	spans   []*Span
 	open    map[string]*Span // by host and subject
-	changed chan struct{}    // closed when a span begins or ends
+	changed notify.Broadcast // closed when a span begins or ends
 	longest time.Duration    // between two samples of one host
 	fault   error
 }
@@ -40,7 +40,7 @@ type Observer struct {
 // Observe begins to look at subjects. It ends with Stop.
 func (l *Lab) Observe(subjects ...Subject) *Observer {
 	ctx, cancel := context.WithCancel(l.ctx)
-	o := &Observer{lab: l, subjects: subjects, cancel: cancel, done: make(chan struct{}), open: map[string]*Span{}, changed: make(chan struct{})}
+	o := &Observer{lab: l, subjects: subjects, cancel: cancel, done: make(chan struct{}), open: map[string]*Span{}}
 	go o.run(ctx)
 	return o
 }
@@ -68,9 +68,7 @@ func (o *Observer) run(ctx context.Context) {
 			seen := o.sample(h)
 			o.note(h, began, time.Now(), seen)
 		}
-		select {
-		case <-tick.C:
-		case <-ctx.Done():
+		if notify.Wait(ctx, tick.C) != nil {
 			return
 		}
 	}
@@ -210,8 +208,7 @@ func (o *Observer) note(h *host, began, ended time.Time, seen map[Subject]string
 		}
 	}
 	if news {
-		close(o.changed)
-		o.changed = make(chan struct{})
+		o.changed.Notify()
 	}
 }
 
@@ -241,7 +238,7 @@ func (o *Observer) Holders(s Subject) []string {
 func (o *Observer) Await(ctx context.Context, pleases func([]Span) bool) ([]Span, error) {
 	for {
 		o.mu.Lock()
-		changed := o.changed
+		changed := o.changed.Next()
 		o.mu.Unlock()
 		if spans := o.Spans(); pleases(spans) {
 			return spans, nil

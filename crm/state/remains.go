@@ -1,6 +1,7 @@
 package state
 
 import (
+	"maps"
 	"slices"
 
 	"github.com/holdfast-ha/holdfast/crm/state/internal/reconfig"
@@ -54,9 +55,7 @@ func GoneIn(removed []Remains) map[string]bool {
 func (t *transition) keepRemains(list []Remains) {
 	known := map[string][]string{}
 	for _, r := range t.s.Removed {
-		for name, nodes := range r.On {
-			known[name] = nodes
-		}
+		maps.Copy(known, r.On)
 	}
 	t.s.Removed = nil
 	for _, r := range list {

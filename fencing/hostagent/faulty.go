@@ -7,6 +7,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/holdfast-ha/holdfast/internal/notify"
 	"github.com/holdfast-ha/holdfast/internal/sleep"
 )
 
@@ -45,9 +46,9 @@ type Faulty struct {
 
 	mu       sync.Mutex
 	faults   map[string]Fault
-	pretends map[string]bool // host: the state that a lie claims
-	changed  chan struct{}   // closed at the next change of a fault
-	asked    map[string]int  // host: how often it was to be switched
+	pretends map[string]bool  // host: the state that a lie claims
+	changed  notify.Broadcast // closed at the next change of a fault
+	asked    map[string]int   // host: how often it was to be switched
 	readings map[string]reading
 }
 
@@ -85,24 +86,18 @@ func (m *Faulty) SetFault(host string, fault Fault) {
 		}
 		delete(m.pretends, host)
 	}
-	if m.changed != nil {
-		close(m.changed)
-		m.changed = nil
-	}
+	m.changed.Notify()
 }
 
 // fault returns the fault for a host, and a channel that is closed when any fault changes.
 func (m *Faulty) fault(host string) (Fault, <-chan struct{}) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	if m.changed == nil {
-		m.changed = make(chan struct{})
-	}
 	fault, own := m.faults[host]
 	if !own {
 		fault = m.faults[AllHosts]
 	}
-	return fault, m.changed
+	return fault, m.changed.Next()
 }
 
 // begin acts out what comes before an answer.

@@ -25,7 +25,7 @@ func Closed(c <-chan struct{}) bool {
 }
 
 // Wait blocks until a channel delivers or ctx ends. It returns the error of ctx only in the second case.
-func Wait(ctx context.Context, c <-chan struct{}) error {
+func Wait[T any](ctx context.Context, c <-chan T) error {
 	select {
 	case <-c:
 		return nil

@@ -40,13 +40,13 @@ type Agent struct {
 	cluster Cluster
 	loops   map[string]*loop       // by resource
 	kept    map[string]*time.Timer // by attribute; see keepAwhile
-	changed chan struct{}          // closed and replaced when a record changes
+	changed notify.Broadcast       // closed and replaced when a record changes
 	closed  bool
 }
 
 // New makes an agent that keeps its records in dir, which must not outlast the boot.
 func New(dir string, secrets check.Secrets, log hclog.Logger) *Agent {
-	return &Agent{dir: dir, secrets: secrets, log: log, loops: map[string]*loop{}, kept: map[string]*time.Timer{}, changed: make(chan struct{})}
+	return &Agent{dir: dir, secrets: secrets, log: log, loops: map[string]*loop{}, kept: map[string]*time.Timer{}}
 }
 
 // Join gives the agent its cluster. Without one it only describes itself and judges parameters.
@@ -255,7 +255,7 @@ func (a *Agent) look(req agents.Request) agents.Result {
 func (a *Agent) Watch(ctx context.Context, req agents.Request, emit func(agents.Event)) error {
 	for told := agents.OK; ctx.Err() == nil; {
 		a.mu.Lock()
-		now, changed := a.look(req), a.changed
+		now, changed := a.look(req), a.changed.Next()
 		a.mu.Unlock()
 		if now.Code != told || now.Code == agents.NotRunning {
 			told = now.Code

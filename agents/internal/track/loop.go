@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/agents"
+	"github.com/holdfast-ha/holdfast/internal/notify"
 )
 
 // record is the path of the file that holds a started resource's verdict.
@@ -68,9 +69,7 @@ func (a *Agent) newLoop(req agents.Request, t test, v verdict) *loop {
 			default:
 			}
 			results <- v.Result
-			select {
-			case <-tick.C:
-			case <-ctx.Done():
+			if notify.Wait(ctx, tick.C) != nil {
 				return
 			}
 		}
@@ -91,6 +90,5 @@ func (a *Agent) keep(l *loop, req agents.Request, v verdict) {
 			a.log.Warn("cannot record the result of a tracked check", "resource", nameOf(req), "error", err)
 		}
 	}
-	close(a.changed)
-	a.changed = make(chan struct{})
+	a.changed.Notify()
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/holdfast-ha/holdfast/fencing"
 	"github.com/holdfast-ha/holdfast/fencing/agent"
 	"github.com/holdfast-ha/holdfast/fencing/sbd"
+	"github.com/holdfast-ha/holdfast/internal/notify"
 	"github.com/holdfast-ha/holdfast/internal/parallel"
 	"github.com/holdfast-ha/holdfast/internal/sbdmessage"
 	"github.com/holdfast-ha/holdfast/internal/sleep"
@@ -127,9 +128,7 @@ func deliver(ctx context.Context, set sbd.Set, s *sbdmessage.Delivery) agent.Res
 			all.Go(func() { _ = set[i].Send(s.Target, s.Message) }) // the next look shows whether it is there
 		}
 		all.Wait()
-		select {
-		case <-tick.C:
-		case <-ctx.Done():
+		if notify.Wait(ctx, tick.C) != nil {
 			return failure(fmt.Errorf("%s is not confirmed off yet; confirmation may take %v: raise pcmk_reboot_timeout and pcmk_off_timeout", s.Target, s.Wait()+2*sbdmessage.QuietTime))
 		}
 	}

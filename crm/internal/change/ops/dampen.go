@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
+	"github.com/holdfast-ha/holdfast/internal/notify"
 )
 
 // Limits of delayed writes.
@@ -80,10 +81,8 @@ func (d *dampener) lock(ctx context.Context, key apitypes.Attribute) (unlock fun
 			break
 		}
 		d.mu.Unlock()
-		select {
-		case <-other:
-		case <-ctx.Done():
-			return nil, ctx.Err()
+		if err := notify.Wait(ctx, other); err != nil {
+			return nil, err
 		}
 	}
 	defer d.mu.Unlock()

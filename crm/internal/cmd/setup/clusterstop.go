@@ -15,6 +15,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/console"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/exit"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/submit"
+	"github.com/holdfast-ha/holdfast/internal/notify"
 	"github.com/holdfast-ha/holdfast/packaging"
 )
 
@@ -135,9 +136,7 @@ func stopNode(ctx context.Context, a *console.App) error {
 		return exit.Errorf(exit.Unavailable, "stopping %s: %w", packaging.Node, err)
 	}
 	defer tellWaits(ctx, a, func(st *api.Status) string { return leavingText(st, c.Self) })()
-	select {
-	case <-done:
-	case <-ctx.Done():
+	if notify.Wait(ctx, done) != nil {
 		return exit.Errorf(exit.Failure, "interrupted: node %s is still stopping", c.Self)
 	}
 	if left, _ := daemon.LeftRunning(console.RunDir()); len(left) > 0 {

@@ -174,12 +174,7 @@ func (s *Files) fetchSecret(ctx context.Context, id string) ([]byte, error) {
 // Deliver asks a member about its files and secrets.
 func (s *Files) Deliver(ctx context.Context, node string, req apitypes.DeliveryRequest) (*apitypes.DeliveryAnswer, error) {
 	if node != s.Name {
-		client, err := s.peer(node)
-		if err != nil {
-			return nil, err
-		}
-		defer client.Close()
-		return client.Deliver(ctx, req)
+		return local.Ask(s.peer, node, func(c *api.Client) (*apitypes.DeliveryAnswer, error) { return c.Deliver(ctx, req) })
 	}
 	for changed := s.Machine.Changed(); s.Machine.State().Index < req.Index; changed = s.Machine.Changed() {
 		if err := notify.Wait(ctx, changed); err != nil {

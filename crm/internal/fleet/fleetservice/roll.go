@@ -212,7 +212,7 @@ func (s *Rolls) RollOutput(ctx context.Context, node string, token uint64, offse
 		data, from := runner.Read(s.rollOutputDir(), token, offset)
 		return &apitypes.RunOutput{Data: data, Offset: from}, nil
 	}
-	return local.OutputOf(ctx, s.Peer, node, func(ctx context.Context, c *api.Client) (*apitypes.RunOutput, error) {
-		return c.RollOutput(ctx, node, offset)
-	})
+	ctx, cancel := context.WithTimeout(ctx, local.OutputLimit)
+	defer cancel()
+	return local.Ask(s.Peer, node, func(c *api.Client) (*apitypes.RunOutput, error) { return c.RollOutput(ctx, node, offset) })
 }

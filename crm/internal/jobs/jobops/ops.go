@@ -1,3 +1,4 @@
+// Package jobops carries out the API requests about jobs.
 package jobops
 
 import (
@@ -8,10 +9,13 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
 	"github.com/holdfast-ha/holdfast/crm/internal/change/guard"
 	"github.com/holdfast-ha/holdfast/crm/internal/change/ops"
+	"github.com/holdfast-ha/holdfast/crm/internal/finding"
 	"github.com/holdfast-ha/holdfast/crm/internal/jobs/jobstate"
 	"github.com/holdfast-ha/holdfast/crm/internal/jobs/jobview"
 	"github.com/holdfast-ha/holdfast/crm/internal/node/backend"
 	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/internal/mapkeys"
+	"github.com/holdfast-ha/holdfast/internal/nearest"
 	"github.com/holdfast-ha/holdfast/internal/plain"
 )
 
@@ -150,4 +154,13 @@ func RunOutput(r *ops.Request, name string, token uint64, offset int64) (*apityp
 		return out, nil
 	}
 	return &apitypes.RunOutput{Data: []byte(a.Tail), Offset: max(a.Output-int64(len(a.Tail)), 0), Ended: true, Tail: why}, nil
+}
+
+// noJob is the error for a name that no job has.
+func noJob(st *state.State, name string) error {
+	hint := ""
+	if near := nearest.Name(name, mapkeys.Sorted(st.Jobs.Jobs)); near != "" {
+		hint = ": did you mean " + near + "?"
+	}
+	return backend.Unknown(finding.Finding{}, "there is no job %.80s%s", name, hint)
 }

@@ -157,7 +157,7 @@ func (s *Service) RunOutput(ctx context.Context, node, job string, token uint64,
 		data, from := runner.Read(s.Runs.OutputDir, token, offset)
 		return &apitypes.RunOutput{Data: data, Offset: from}, nil
 	}
-	return local.OutputOf(ctx, s.Peer, node, func(ctx context.Context, c *api.Client) (*apitypes.RunOutput, error) {
-		return c.RunOutput(ctx, job, token, offset)
-	})
+	ctx, cancel := context.WithTimeout(ctx, local.OutputLimit)
+	defer cancel()
+	return local.Ask(s.Peer, node, func(c *api.Client) (*apitypes.RunOutput, error) { return c.RunOutput(ctx, job, token, offset) })
 }

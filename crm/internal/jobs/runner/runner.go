@@ -12,6 +12,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"github.com/holdfast-ha/holdfast/crm/internal/jobs/jobstate"
+	"github.com/holdfast-ha/holdfast/internal/notify"
 )
 
 // Config is what a runner needs of its daemon.
@@ -140,9 +141,7 @@ func (r *Runner) EndAll(ctx context.Context, why string) bool {
 	}
 	r.mu.Unlock()
 	for _, a := range all {
-		select {
-		case <-a.over:
-		case <-ctx.Done():
+		if notify.Wait(ctx, a.over) != nil {
 			return false
 		}
 	}

@@ -123,3 +123,20 @@ type Credentials interface {
 	// Issuer fails if this node does not serve HTTPS.
 	Issuer() (apitypes.Issuer, error)
 }
+
+// LagsOf returns what a backend has lately heard of a database's replicas from the primary on a node. It never waits.
+func LagsOf(b Backend, resource, primary string) apitypes.Lags {
+	if replication := ServicesOf(b).Replication; replication != nil {
+		return replication.Lags(resource, primary)
+	}
+	return nil
+}
+
+// Deliver asks a member, which may be this node, about its files and secrets.
+func Deliver(ctx context.Context, b Backend, node string, req apitypes.DeliveryRequest) (*apitypes.DeliveryAnswer, error) {
+	files := ServicesOf(b).Files
+	if files == nil {
+		return nil, apitypes.Errorf(apitypes.NoSuch, "this daemon does not manage files or secrets")
+	}
+	return files.Deliver(ctx, node, req)
+}

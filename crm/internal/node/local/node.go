@@ -9,7 +9,6 @@ import (
 	"github.com/hashicorp/go-hclog"
 	"github.com/holdfast-ha/holdfast/crm/api"
 	"github.com/holdfast-ha/holdfast/crm/control"
-	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
 	"github.com/holdfast-ha/holdfast/crm/internal/jobs/jobstate"
 	"github.com/holdfast-ha/holdfast/crm/internal/node/fenceloop"
 	"github.com/holdfast-ha/holdfast/crm/state"
@@ -84,14 +83,15 @@ func (n Node) ReportEnd(ctx context.Context, propose ProposeFunc, token uint64, 
 	}
 }
 
-// OutputOf asks another member for the output of a command.
-func OutputOf(ctx context.Context, peer PeerFunc, node string, ask func(context.Context, *api.Client) (*apitypes.RunOutput, error)) (*apitypes.RunOutput, error) {
+// Ask calls another member's API over a connection of its own.
+func Ask[T any](peer PeerFunc, node string, call func(*api.Client) (T, error)) (answer T, err error) {
 	client, err := peer(node)
 	if err != nil {
-		return nil, err
+		return answer, err
 	}
 	defer client.Close()
-	ctx, cancel := context.WithTimeout(ctx, 4*time.Second)
-	defer cancel()
-	return ask(ctx, client)
+	return call(client)
 }
+
+// OutputLimit is how long a member has to send the output of a command.
+const OutputLimit = 4 * time.Second

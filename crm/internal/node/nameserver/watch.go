@@ -5,6 +5,8 @@ import (
 	"net/netip"
 	"sync"
 	"time"
+
+	"github.com/holdfast-ha/holdfast/internal/notify"
 )
 
 const (
@@ -20,11 +22,11 @@ type Watch struct {
 	mu     sync.Mutex
 	users  int
 	cancel context.CancelFunc
-	asked  time.Time     // when the last question was asked that has an answer, or none
-	missed time.Time     // when the last one was asked that has none
-	silent bool          // that one was waited for in vain, and not refused
-	proven bool          // one has answered: this machine has name servers, and not only their addresses
-	news   chan struct{} // closed when there is something new about a question
+	asked  time.Time        // when the last question was asked that has an answer, or none
+	missed time.Time        // when the last one was asked that has none
+	silent bool             // that one was waited for in vain, and not refused
+	proven bool             // one has answered: this machine has name servers, and not only their addresses
+	news   notify.Broadcast // of something new about a question
 }
 
 // New makes a watch of the servers that a function names, each time anew.
@@ -33,7 +35,7 @@ func New(servers func() []netip.AddrPort) *Watch {
 }
 
 func newWatch(ask func(context.Context) bool) *Watch {
-	return &Watch{ask: ask, news: make(chan struct{})}
+	return &Watch{ask: ask}
 }
 
 // join begins to ask, unless somebody does already. Each join needs a leave.
@@ -69,9 +71,7 @@ func (w *Watch) run(ctx context.Context) {
 			return
 		}
 		w.note(asked, answered, silent)
-		select {
-		case <-tick.C:
-		case <-ctx.Done():
+		if notify.Wait(ctx, tick.C) != nil {
 			return
 		}
 	}
@@ -84,8 +84,7 @@ func (w *Watch) note(asked time.Time, answered, silent bool) {
 		w.missed, w.silent = asked, silent
 	}
 	w.proven = w.proven || answered
-	close(w.news)
-	w.news = make(chan struct{})
+	w.news.Notify()
 }
 
 // await blocks until what is known pleases; false when ctx ends.
@@ -94,14 +93,12 @@ func (w *Watch) await(ctx context.Context, pleases func() bool) bool {
 	defer w.leave()
 	for {
 		w.mu.Lock()
-		news, ok := w.news, pleases()
+		news, ok := w.news.Next(), pleases()
 		w.mu.Unlock()
 		if ok {
 			return true
 		}
-		select {
-		case <-news:
-		case <-ctx.Done():
+		if notify.Wait(ctx, news) != nil {
 			return false
 		}
 	}

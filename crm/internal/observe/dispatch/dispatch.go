@@ -102,12 +102,7 @@ func (r *run) employ(ctx context.Context, work *sync.WaitGroup, all []recipient,
 
 // notePositions brings the positions to the log after something was sent, one entry at a time.
 func (r *run) notePositions(ctx context.Context) {
-	for {
-		select {
-		case <-r.moved:
-		case <-ctx.Done():
-			return
-		}
+	for notify.Wait(ctx, r.moved) == nil {
 		if err := r.Note(ctx, r.positions()); err != nil && ctx.Err() == nil {
 			r.Log.Warn("could not record that alerts were sent: they may be sent again after a leader change", "error", err)
 		}

@@ -217,12 +217,7 @@ func (s *Service) Latest(ctx context.Context) (*kv.Store, error) {
 }
 
 func (s *Service) runReads(ctx context.Context) {
-	for {
-		select {
-		case <-s.reads:
-		case <-ctx.Done():
-			return
-		}
+	for notify.Wait(ctx, s.reads) == nil {
 		s.mu.Lock()
 		b := s.barrier
 		s.barrier = nil

@@ -48,16 +48,16 @@ type overview struct {
 	mu       sync.Mutex
 	frame    *frame
 	extras   extras
-	extrasAt time.Time     // when their reading began
-	renewed  chan struct{} // closed when frame is replaced
-	slow     bool          // the last reading was
+	extrasAt time.Time        // when their reading began
+	renewed  notify.Broadcast // of a new frame
+	slow     bool             // the last reading was
 	viewers  int
 	watched  time.Time     // since when there have been viewers
 	stop     chan struct{} // closed when the last viewer goes
 }
 
 func newOverview(f api.Feed, c *api.Client) *overview {
-	return &overview{feed: f, client: c, closed: make(chan struct{}), renewed: make(chan struct{})}
+	return &overview{feed: f, client: c, closed: make(chan struct{})}
 }
 
 func (o *overview) close() {
@@ -86,7 +86,7 @@ func (o *overview) current() *frame {
 func (o *overview) latest() (*frame, <-chan struct{}) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	return o.frame, o.renewed
+	return o.frame, o.renewed.Next()
 }
 
 // read takes a new status if there is one. With spare, reading takes at most a fifth of the time
@@ -163,8 +163,7 @@ func (o *overview) measured() *frame {
 // publish is called with o.mu held.
 func (o *overview) publish(f *frame) {
 	o.frame = f
-	close(o.renewed)
-	o.renewed = make(chan struct{})
+	o.renewed.Notify()
 }
 
 // silentNodes leaves out those that only this node does not hear: what they run is not down.

@@ -11,6 +11,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/crm/internal/observe/metrics"
 	"github.com/holdfast-ha/holdfast/crm/internal/observe/metrics/ringfile"
+	"github.com/holdfast-ha/holdfast/internal/notify"
 )
 
 // Member is a node that may have figures.
@@ -83,9 +84,7 @@ func (g *Gauge) measure(ctx context.Context, measure func(time.Duration) []metri
 	next := time.NewTimer(0)
 	defer next.Stop()
 	for start := time.Now(); ; {
-		select {
-		case <-next.C:
-		case <-ctx.Done():
+		if notify.Wait(ctx, next.C) != nil {
 			return
 		}
 		now := time.Now()

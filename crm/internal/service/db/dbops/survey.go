@@ -102,3 +102,14 @@ func (s *surveyed) addOtherSite(sites *apitypes.Sites, err error) {
 	}
 	s.sites, s.OtherSite = sites, other.String()
 }
+
+// Lags answers another member about the replicas of a primary that runs here. Any other resource has none.
+func Lags(r *ops.Request, name string) (apitypes.Lags, error) {
+	if st := r.Backend.State(); state.FindResource(st.Config.Policy, name) == nil {
+		return nil, backend.NoResource(st, name)
+	}
+	if lags := backend.LagsOf(r.Backend, name, r.Backend.Self()); lags != nil {
+		return lags, nil
+	}
+	return apitypes.Lags{}, nil
+}

@@ -4,7 +4,9 @@ import (
 	"context"
 	"encoding/json"
 
+	"github.com/holdfast-ha/holdfast/crm/api"
 	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
+	"github.com/holdfast-ha/holdfast/crm/internal/node/local"
 	"github.com/holdfast-ha/holdfast/internal/datagate"
 )
 
@@ -14,12 +16,7 @@ const DRBDRecord = "@drbd"
 // ReadDatabase asks a member, which may be this node.
 func (s *Service) ReadDatabase(ctx context.Context, node, resource string, req apitypes.ReadingRequest) (*datagate.Reading, error) {
 	if node != s.Name {
-		client, err := s.Peer(node)
-		if err != nil {
-			return nil, err
-		}
-		defer client.Close()
-		return client.ReadDatabase(ctx, resource, req)
+		return local.Ask(s.Peer, node, func(c *api.Client) (*datagate.Reading, error) { return c.ReadDatabase(ctx, resource, req) })
 	}
 	if resource == DRBDRecord {
 		text, err := json.Marshal(s.Restored.Record())

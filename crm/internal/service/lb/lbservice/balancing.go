@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/agents/balance"
+	"github.com/holdfast-ha/holdfast/crm/api"
 	"github.com/holdfast-ha/holdfast/crm/internal/fault"
 	"github.com/holdfast-ha/holdfast/crm/internal/node/local"
 	"github.com/holdfast-ha/holdfast/crm/internal/service/lb"
@@ -42,12 +43,7 @@ func (s *Service) Directed(ctx context.Context, node, resource string, index uin
 		status, err := s.Balance.Status(ctx, resource)
 		return &status, err
 	}
-	client, err := s.Peer(node)
-	if err != nil {
-		return nil, err
-	}
-	defer client.Close()
-	return client.Directed(ctx, resource, index)
+	return local.Ask(s.Peer, node, func(c *api.Client) (*balance.Status, error) { return c.Directed(ctx, resource, index) })
 }
 
 // Unmended tells of the damaged tables here that no monitor reports and nothing repairs, as in maintenance.

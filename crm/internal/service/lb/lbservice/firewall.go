@@ -126,12 +126,7 @@ func (s *Firewall) Run(ctx context.Context) {
 			s.Log.Debug("cannot watch for firewall changes; polling instead", "error", err)
 		}
 	})
-	for {
-		select {
-		case <-reloaded:
-		case <-ctx.Done():
-			return
-		}
+	for notify.Wait(ctx, reloaded) == nil {
 		if sleep.For(ctx, s.watch.rest()) != nil {
 			return
 		}

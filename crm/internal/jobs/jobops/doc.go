@@ -1,2 +1,0 @@
-// Package jobops carries out the API requests about jobs.
-package jobops
