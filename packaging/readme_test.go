@@ -32,6 +32,30 @@ func TestTheFirstExample(t *testing.T) {
 	m.failOver()
 }
 
+// TestTheFirstCluster types the first transcript of the installation page into a terminal, and expects the lines that it shows.
+func TestTheFirstCluster(t *testing.T) {
+	page, err := os.ReadFile("../docs/install.md")
+	if err != nil {
+		t.Fatal(err)
+	}
+	_, rest, _ := strings.Cut(string(page), "```console\n")
+	transcript, _, _ := strings.Cut(rest, "```")
+	if !strings.Contains(transcript, "n1# crm cluster init") {
+		t.Fatal("the first transcript no longer creates a cluster")
+	}
+	m := bareHosts(t, 3, 1)
+	m.sh("n3", "useradd -m admin; echo 'admin ALL=(ALL) NOPASSWD: ALL' >/etc/sudoers.d/admin")
+	var printed string
+	for line := range strings.Lines(strings.NewReplacer("10.0.0.", "10.77.0.", "amd64", runtime.GOARCH, "[y/N] y", "[y/N]", "…\n", "").Replace(transcript)) {
+		line = strings.TrimSpace(line)
+		if command, ok := strings.CutPrefix(line, "n1# "); ok {
+			printed = m.sh("n1", "cd /srv/dist; echo y | "+program.Line([]string{"script", "-qec", command, "/dev/null"}))
+		} else if _, printed, ok = strings.Cut(printed, line); !ok {
+			t.Fatalf("the output lacks the line %q", line)
+		}
+	}
+}
+
 func TestAnImportedPairFailsOver(t *testing.T) {
 	const conf = `vrrp_script chk_nginx {
 	script "/usr/bin/systemctl is-active nginx"

@@ -43,10 +43,10 @@ func TestTheAddressTemplateAdoptsARunningService(t *testing.T) {
 		return ids
 	}
 	before := invocations()
-	mustExec(t, c.lab, "n1", "crm", "new", "address", "/web.hcl", "--var", "address=10.77.0.100/24", "--var", "unit=nginx.service")
-	out := mustExec(t, c.lab, "n1", "sh", "-c", "crm -y apply /web.hcl 2>&1")
-	if t.Log(out); strings.Contains(out, "Warning") {
-		t.Error("the apply warns")
+	c.follow("floating-addresses.md", "Addresses without fencing or quorum", "10.0.0.", "10.77.0.",
+		"2 nodes online, 3 resource", "3 nodes online, 4 resource", "apply web.hcl", "apply web.hcl >applied 2>&1")
+	if out := c.script("n1", "cat /applied"); strings.Contains(out, "Warning") {
+		t.Errorf("the apply warns:\n%s", out)
 	}
 	active := c.awaitServer(c.asked, "")
 	c.await("all vote", time.Minute, func(s *api.Status) bool { return c.whole(s) && holder(s, "service_ip") == active })

@@ -42,7 +42,8 @@ func TestContainer(t *testing.T) {
 	for _, name := range c.lab.Hosts() {
 		mustExec(t, c.lab, name, "sh", "-c", importImage)
 	}
-	c.configure("", mustExec(t, c.lab, "n1", "crm", "new", "container", "--var", "image=localhost/web", "--var", "address=10.77.0.100/24", "--var", "cgroups=disabled"))
+	c.configure("")
+	c.follow("containers.md", "Containers", "docker.io/library/nginx:stable", "localhost/web --var cgroups=disabled", "192.0.2.120", "10.77.0.100")
 	serving := func() string {
 		at := holder(c.await("the container runs", time.Minute, func(s *api.Status) bool { return c.settled(s) && holder(s, "app_ip") != "" }), "app_ip")
 		answer, err := c.asked.AwaitAnswer(t.Context(), time.Now())

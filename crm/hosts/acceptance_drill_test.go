@@ -54,7 +54,13 @@ func TestDrillPasses(t *testing.T) {
 			c.drill("crm drill", "move service to n2", "confirm in advance with -y", "exit 64")
 			c.drill("crm drill nothing", `there is no resource "nothing"`, "exit 105")
 			c.drill("crm drill --fence --dry-run", "^  fence n2", "do not fence n1", "exit 0")
-			c.drill("crm -y drill --fence", `^move service to n2 +passed +10.77.0.100 +\d`, `^fence n2 +passed +10.77.0.100 +\d`, "Did not fence n1", "exit 0")
+			if count == 2 {
+				c.follow("drills.md", "Drills", "crm drill --fence", "crm drill --fence 2>&1 | tee drilled; test $PIPESTATUS = 0")
+			} else {
+				_, err := c.lab.Exec(t.Context(), "n1", "bash", "-c", "set -o pipefail; crm -y drill --fence 2>&1 | tee /drilled")
+				c.must(err)
+			}
+			c.drill("cat /drilled", `^move service to n2 +passed +10.77.0.100 +\d`, `^fence n2 +passed +10.77.0.100 +\d`, "Did not fence n1")
 			c.expectOn("n1")
 			c.neverTwo()
 		})

@@ -45,7 +45,7 @@ func TestFilesAndSecrets(t *testing.T) {
 	c.awaitFinding("file-not-placed", 0)
 }
 
-// TestPostgresIsSetUpOnOneNode types the manual's setup. The hosts have the package already.
+// TestPostgresIsSetUpOnOneNode types the manual's setup and switchover.
 func TestPostgresIsSetUpOnOneNode(t *testing.T) {
 	alongside(t)
 	found, _ := filepath.Glob(hostsRoot() + "/etc/postgresql/15/main")
@@ -54,11 +54,19 @@ func TestPostgresIsSetUpOnOneNode(t *testing.T) {
 	}
 	c := newClusterOn(t, hosts.Config{Count: 3, Links: 1})
 	c.configure("")
-	setup, _ := c.transcripts("postgresql.md", "\n## Setup\n")
-	c.play(slices.DeleteFunc(setup[:5], func(l typed) bool { return strings.Contains(l.command, "apt-get") }))
+	manual := readSection(t, "postgresql.md", "Setup").commands()
+	status := slices.IndexFunc(manual, func(l typed) bool { return l.command == "crm status" })
+	c.play(manual[:status])
 	c.await("a synchronous replica", 90*time.Second, func(s *api.Status) bool {
 		return saying(s, "db-serves", "yes") == 3 && c.replicated() && saying(s, "master-db", "") > 1
 	})
+	if successors(c.await("a replica may take over", time.Minute, c.mayMove))[0] == "n3" {
+		c.play(manual[status:])
+	} else { // the replicas have exchanged their roles, and therefore their rows
+		const second, third = "    n2    replica              streaming  0    no: n2 is not the synchronous replica\n", "    n3    synchronous replica  streaming  0    yes\n"
+		exchange := strings.NewReplacer("n2", "n3", "n3", "n2")
+		c.play(readSection(t, "postgresql.md", "Setup", second+third, exchange.Replace(third+second), "n3", "n2").commands()[status:])
+	}
 
 	// The password is nowhere but in its own files, and in the one by which the replicas log in.
 	holders := mustExec(t, c.lab, "n1", "sh", "-c", `grep -rlF -f /var/lib/holdfast/secrets/replicator /var/lib/holdfast /var/log /etc/postgresql /var/lib/postgresql`)

@@ -88,17 +88,19 @@ func TestRedisIsAdoptedFromSentinel(t *testing.T) {
 	servers := func() string { return c.scriptOnAll(cli + "info | grep -E 'run_id|sync_full'") }
 	before, since := servers(), time.Now()
 
-	c.script("n1", "crm new redis /redis.hcl --var address=10.77.0.100/24 --var sentinel_name=shop")
+	manual := readSection(t, "sentinel.md", "Moving from Sentinel", "mymaster", "shop", "crm secret set", "printf secret | crm secret set").commands()
+	generate, appendOnly, mask, takeOver := manual[:2], manual[2:4], manual[4:5], manual[5:]
+	c.play(generate)
 	refused := func(reason string) {
 		t.Helper()
 		if out := c.script("n1", "! crm -y apply /redis.hcl 2>&1"); !strings.Contains(out, reason) {
 			t.Fatalf("the refusal lacks %q:\n%s", reason, out)
 		}
 	}
-	c.script("n1", "printf secret | crm secret set redis")
 	refused("CONFIG SET appendonly yes")
-	c.scriptOnAll(cli + "config set appendonly yes; " + cli + "config rewrite; until " + cli + "info | grep -q aof_rewrite_in_progress:0; do sleep 0.1; done")
-	c.scriptOnAll("cp /etc/redis/redis.conf /etc/redis/redis.conf.sentinel")
+	c.play(appendOnly)
+	// Another rewrite restores the rule that the page deletes, so that its report can be checked below.
+	c.scriptOnAll(cli + "config rewrite; until " + cli + "info | grep -q aof_rewrite_in_progress:0; do sleep 0.1; done")
 	c.script("n3", cli+"config set min-replicas-to-write 1")
 	refused(`replication = "strict"`)
 	c.script("n3", cli+"config set min-replicas-to-write 0")
@@ -106,9 +108,9 @@ func TestRedisIsAdoptedFromSentinel(t *testing.T) {
 	refused("sentinel-auth = false")
 	c.script("n1", "cp /sentinel.conf /etc/redis/")
 	refused("systemctl mask redis-server.service")
-	c.scriptOnAll("systemctl disable redis-server; systemctl mask redis-server")
+	c.play(mask)
 	refused("a Sentinel is monitoring it")
-	t.Log(c.script("n1", "crm run --on @all -- systemctl disable --now redis-sentinel; crm -y apply /redis.hcl 2>&1"))
+	c.play(takeOver)
 	bothWrite(c.streams)
 	t.Logf("the adoption paused writes for %s", ms(w.outage(since)))
 	testenv.Within(t, "the adoption's pause", w.outage(since), time.Second)
@@ -145,12 +147,12 @@ func TestRedisIsAdoptedFromSentinel(t *testing.T) {
 	bothWrite(func(s *api.Status) bool { return noticedBy(s, hostKilled, since) && c.streams(s) })
 
 	since = time.Now()
-	if c.promoted("redis") != "n2" {
-		c.script("n1", "crm -y resource move redis-clone n2")
+	c.script("n1", "cp /redis.hcl /again")
+	back := readSection(t, "sentinel.md", "Returning to Sentinel").commands()
+	if c.promoted("redis") == "n2" {
+		back = back[1:] // the primary needs no move
 	}
-	c.script("n1", `crm -y resource stop redis-clone; cp /redis.hcl /again; echo >/redis.hcl; crm -y -F apply /redis.hcl
-		crm run --on @all -- cp /etc/redis/redis.conf.sentinel /etc/redis/redis.conf
-		crm run --on @all 'systemctl unmask redis-server && systemctl enable --now redis-server redis-sentinel'`)
+	c.play(back)
 	bothWrite(linked)
 	t.Logf("the way back paused writes for %s", ms(w.outage(since)))
 

@@ -53,20 +53,16 @@ func TestGalera(t *testing.T) {
 			testenv.Missing(t, "needs %s (package %s)", file, from)
 		}
 	}
-	text, err := os.ReadFile("../../examples/galera/galera.hcl")
-	if err != nil {
-		t.Fatal(err)
-	}
-	onHosts(t, 3, func(t *testing.T, count int) { galeraFails(t, count, string(text)) })
+	onHosts(t, 3, galeraFails)
 }
 
 // galeraFails runs on three nodes, or on two with Galera's arbitrator on the client's machine.
-func galeraFails(t *testing.T, count int, text string) {
+func galeraFails(t *testing.T, count int) {
 	if _, err := exec.LookPath("garbd"); err != nil && count == 2 {
 		testenv.Missing(t, "needs garbd (package galera-arbitrator-4)")
 	}
 	c := newClusterOn(t, hosts.Config{Count: count, Links: 1, WithClient: true})
-	here := strings.NewReplacer("192.0.2.102/24", "10.77.0.100/24", "n1,n2,n3", strings.Join(c.lab.Hosts(), ","), "promoted-max = 3", fmt.Sprint("promoted-max = ", count))
+	here := strings.NewReplacer("n1,n2,n3", strings.Join(c.lab.Hosts(), ","), "promoted-max = 3", fmt.Sprint("promoted-max = ", count))
 	for _, name := range c.lab.Hosts() {
 		mustExec(t, c.lab, name, "bash", "-c", here.Replace(prepareGalera))
 	}
@@ -80,7 +76,8 @@ func galeraFails(t *testing.T, count int, text string) {
 			mustExec(t, c.lab, name, "sed", "-i", "s/^safe_to_bootstrap: 1/safe_to_bootstrap: 0/", "/var/lib/mysql/grastate.dat") // only one begins
 		}
 	}
-	c.configure("", here.Replace(text), `options { dc-deadtime = "0s" }`) // see powerFails
+	c.follow("galera.md", "MariaDB with Galera", "192.0.2.7", "10.77.0.100")
+	c.configure("", here.Replace(c.script("n1", "cat /db.hcl")), `options { dc-deadtime = "0s" }`) // see powerFails
 	db := &database{
 		resource: "db_ip", process: "mariadbd", connect: connectMariaDB,
 		ready:         func(s *api.Status) bool { return saying(s, "db-serves", "yes") == count && c.mayFail(s) },

@@ -62,19 +62,25 @@ func TestPostgresIsAdoptedFromPatroni(t *testing.T) {
 	servers := func() string { return each("head -1 /var/lib/postgresql/*/main/postmaster.pid") }
 	before, since := servers(), time.Now()
 
-	sh("n1", "crm new postgres-replica /db.hcl --var address=10.77.0.100/24 --var read_address=10.77.0.101/24 --var pool_address=10.77.0.102/24 --var data=/var/lib/postgresql/"+version+"/main")
+	manual := readSection(t, "patroni.md", "Moving from Patroni",
+		"--var data", "--var pool_address=10.77.0.102/24 --var data", "/15/", "/"+version+"/", "patronictl ", patronictl,
+		"n1# psql -h PRIMARY -U postgres -c ", leader+"# "+psql, "crm secret set", "printf secret | crm secret set",
+		"db_ip on n1", "db_ip on "+leader).commands()
+	// The steps are played in another order than on the page, so that each refusal appears.
+	generate, alterRole, setSecret, stopPatroni, apply := manual[:1], manual[1:2], manual[2:3], manual[3:5], manual[5:]
+	c.play(generate)
 	refused := func(reason string) {
 		if out := sh("n1", "! crm -y apply /db.hcl 2>&1"); !strings.Contains(out, reason) {
 			t.Fatalf("the refusal lacks %q:\n%s", reason, out)
 		}
 	}
 	refused("patroni is running")
-	sh("n1", patronictl+"pause --wait")
-	each("systemctl disable --now patroni")
+	c.play(stopPatroni)
 	refused("ALTER ROLE replicator SUPERUSER")
-	sh(leader, psql+"'ALTER ROLE replicator SUPERUSER'")
+	c.play(alterRole)
 	refused("crm secret set")
-	t.Log(sh("n1", "printf secret | crm secret set replicator; crm -y apply /db.hcl 2>&1"))
+	c.play(setSecret)
+	c.play(apply)
 	ready := func(s *api.Status) bool {
 		return !c.endQuarantine(s) && writes(s) && saying(s, "db-serves", "yes") == 3 && c.replicated() && saying(s, "master-db", "") > 1 && c.mayFail(s)
 	}
@@ -98,15 +104,18 @@ func TestPostgresIsAdoptedFromPatroni(t *testing.T) {
 	})
 
 	since, leader = time.Now(), c.promoted("db")
-	sh("n1", "crm -y resource stop db-clone; cp /db.hcl /again; echo >/db.hcl; crm -y -F apply /db.hcl")
-	each("systemctl enable --now patroni")
-	sh("n1", "until "+patronictl+"resume --wait; do sleep 0.5; done")
+	sh("n1", "cp /db.hcl /again")
+	c.follow("patroni.md", "Returning to Patroni", "patronictl resume --wait", "until "+patronictl+"resume --wait; do sleep 0.5; done")
 	settled()
 	c.await("the client writes", time.Minute, writes)
 	t.Logf("the way back paused writes for %s", ms(w.outage(since)))
 
 	if now := primary(); now != leader {
-		sh("n1", patronictl+"switchover --force --leader "+now+" --candidate "+leader)
+		// Patroni switches only to a synchronous replica, and exits with 0 when it refuses.
+		sh("n1", patronictl+"edit-config --force --set synchronous_node_count=2")
+		c.until("both replicas are synchronous", func() bool { return strings.Count(sh("n1", patronictl+"list -f tsv"), "Sync Standby") == 2 })
+		t.Log(sh("n1", patronictl+"switchover --force --leader "+now+" --candidate "+leader))
+		sh("n1", patronictl+"edit-config --force --set synchronous_node_count=1")
 		settled()
 	}
 	before = servers()

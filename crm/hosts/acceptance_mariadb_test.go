@@ -5,6 +5,7 @@ import (
 	"database/sql"
 	"fmt"
 	"os"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -13,6 +14,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/crm/api"
 	"github.com/holdfast-ha/holdfast/crm/hosts"
+	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
 	"github.com/holdfast-ha/holdfast/internal/testenv"
 )
 
@@ -91,7 +93,14 @@ func (c mariaRows) close(context.Context) {
 func TestMariaDB(t *testing.T) {
 	alongside(t)
 	onHosts(t, 2, func(t *testing.T, count int) {
-		c, db := mariadbCluster(t, count)
+		c, db := mariadbHosts(t, count)
+		c.configure("")
+		manual := readSection(t, "mariadb.md", "MariaDB", "10.77.0.7/", "10.77.0.100/", "10.77.0.8/", "10.77.0.101/", "n2", "n…").commands()
+		c.play(manual[:2])
+		c.await("a replica may take over", time.Minute, c.mayMove)
+		c.play(manual[2:])
+		c.await("a replica may take over", time.Minute, c.mayMove)
+		c.script("n1", "crm -y resource move db-clone n1")
 		c.awaitLags()
 		c.primaryFails(db)
 		c.runsAsPackaged("n1") // the first primary, whose host was killed
@@ -141,26 +150,32 @@ func (c *cluster) refusesToLeaveBusyPrimary() {
 
 // mariadbCluster sets the template up on new hosts.
 func mariadbCluster(t *testing.T, count int) (*cluster, *database) {
+	c, db := mariadbHosts(t, count)
+	c.configureFrom("../../examples/mariadb-replica/mariadb.hcl")
+	return c, db
+}
+
+func mariadbHosts(t *testing.T, count int) (*cluster, *database) {
 	t.Helper()
 	if _, err := os.Stat(hostsRoot() + "/usr/sbin/mariadbd"); err != nil {
 		testenv.Missing(t, "needs MariaDB (package mariadb-server)")
-	}
-	text, err := os.ReadFile("../../examples/mariadb-replica/mariadb.hcl")
-	if err != nil {
-		t.Fatal(err)
 	}
 	c := newClusterOn(t, hosts.Config{Count: count, Links: 1, WithClient: true})
 	t.Log(mustExec(t, c.lab, "n1", "mariadbd", "--version"))
 	for _, name := range c.lab.Hosts() {
 		mustExec(t, c.lab, name, "bash", "-c", prepareMariaDB)
 	}
-	c.configure("", strings.NewReplacer("192.0.2.104/24", "10.77.0.100/24", "192.0.2.105/24", "10.77.0.101/24").Replace(string(text)))
 	return c, &database{
 		resource: "db", process: "mariadbd", connect: connectMariaDB,
 		port: "3306", data: "/var/lib/mysql", create: "mariadb-install-db --user=mysql",
 		ready:   func(s *api.Status) bool { return c.mayFail(s) && c.takesOver() },
 		mishaps: []mishap{{hostKilled, 8 * time.Second}, {cutOff, 8 * time.Second}, {processKilled, 6 * time.Second}, {processFrozen, 14 * time.Second}, {standby, 3 * time.Second}},
 	}
+}
+
+// mayMove reports whether the replicas stream, and no monitor has left a result that refuses a switchover.
+func (c *cluster) mayMove(s *api.Status) bool {
+	return c.streams(s) && !slices.ContainsFunc(s.Findings, func(f apitypes.Finding) bool { return f.Kind == apitypes.FindingDegraded })
 }
 
 // takesOver says whether a replica may take over.

@@ -36,11 +36,16 @@ func mysqlCluster(t *testing.T, count int, version string) (*cluster, *database)
 	return c, db
 }
 
-// applyMySQL creates a database on n2, which may outlast mustExec on a busy machine, and applies the template.
+// applyMySQL creates a database on n2, and applies the template.
 func (c *cluster) applyMySQL() {
+	c.createMySQL()
+	c.configureFrom("../../examples/mysql-replica/mysql.hcl")
+}
+
+// createMySQL creates a database on n2, which may outlast mustExec on a busy machine.
+func (c *cluster) createMySQL() {
 	_, err := c.lab.Exec(c.t.Context(), "n2", "bash", "-ec", createMySQL)
 	c.must(err)
-	c.configureFrom("../../examples/mysql-replica/mysql.hcl")
 }
 
 func (c *cluster) mysql(host, statements string) string {
@@ -51,7 +56,10 @@ func (c *cluster) mysql(host, statements string) string {
 func TestMySQL(t *testing.T) {
 	alongside(t)
 	onHosts(t, 3, func(t *testing.T, count int) {
-		c, db := mysqlCluster(t, count, testenv.MySQL)
+		c, db := mysqlHosts(t, count, testenv.MySQL)
+		c.createMySQL()
+		c.configure("")
+		c.follow("mysql.md", "MySQL")
 		c.primaryFails(db)
 		c.awaitLags()
 		c.survivesNewSecret("db", "replicator")

@@ -16,14 +16,14 @@ import (
 // another one takes over, and the client goes on with the same open file.
 func TestNFS(t *testing.T) {
 	alongside(t)
-	text, files := ganeshaTemplate(t)
-	onHosts(t, 3, func(t *testing.T, count int) { nfsFails(t, count, text, files) })
+	files := ganeshaFiles(t)
+	onHosts(t, 3, func(t *testing.T, count int) { nfsFails(t, count, files) })
 }
 
 var prepareExport = fmt.Sprintf("mount /dev/vg_files/data /srv/files && mkdir -p /srv/files/clients /srv/files/export && chown %d /srv/files/export && umount /srv/files", nfsUser)
 
-// ganeshaTemplate returns the template, and the files that its comment asks for.
-func ganeshaTemplate(t *testing.T) (string, []hosts.File) {
+// ganeshaFiles returns the files that the template's comment asks for.
+func ganeshaFiles(t *testing.T) []hosts.File {
 	for file, from := range map[string]string{
 		"/usr/bin/ganesha.nfsd": "nfs-ganesha", "/usr/lib/x86_64-linux-gnu/ganesha/libfsalvfs.so": "nfs-ganesha-vfs",
 	} {
@@ -41,16 +41,18 @@ func ganeshaTemplate(t *testing.T) (string, []hosts.File) {
 		t.Fatal("the example does not show ganesha.conf")
 	}
 	conf = strings.ReplaceAll(conf, "\n#", "\n")[1:]
-	return string(text), []hosts.File{{Path: "/etc/ganesha/ganesha.conf", Data: []byte(conf)}, {Path: "/srv/files", Mode: os.ModeDir | 0o755}}
+	return []hosts.File{{Path: "/etc/ganesha/ganesha.conf", Data: []byte(conf)}, {Path: "/srv/files", Mode: os.ModeDir | 0o755}}
 }
 
-func nfsFails(t *testing.T, count int, text string, files []hosts.File) {
+func nfsFails(t *testing.T, count int, files []hosts.File) {
 	c := newClusterOn(t, hosts.Config{Count: count, Links: 1, WithClient: true, Files: files})
 	if _, err := c.lab.NewDisk("vg_files/data", 16); err != nil {
 		t.Fatal(err)
 	}
 	mustExec(t, c.lab, "n1", "sh", "-c", prepareExport)
-	c.configure("", strings.Replace(text, "192.0.2.105/24", "10.77.0.100/24", 1))
+	c.configure("")
+	c.follow("nfs.md", "nfs-ganesha", "192.0.2.7", "10.77.0.100")
+	c.script("n1", "crm -y apply /files.hcl")
 	ready := func(s *api.Status) bool { return c.mayFail(s) && holder(s, "files_ip") != "" }
 	c.await("the server runs", 60*time.Second, ready)
 	file := &nfsFile{address: "10.77.0.100:2049", export: "files", name: "written"}

@@ -79,7 +79,8 @@ func TestPostgresIsRestoredToATime(t *testing.T) {
 		}
 	}
 	has("{1,2,3}")
-	t.Log(restore(first))
+	c.follow("postgresql.md", "Restoring a backup", "n2", c.promoted("db"), "2027-03-01 14:30:00+01", first,
+		"20270228-020002F", "…F", "/15/", "/…/", "2103443016", "…", "timeline 2", "timeline …")
 	has("{1}")
 	fourth := add(4)
 	t.Log(restore(second)) // that time is on an abandoned timeline
@@ -101,11 +102,6 @@ func TestPostgresIsRestoredToATime(t *testing.T) {
 	}
 }
 
-// upgradePostgres is the manual's procedure for the last primary. Its arguments are the old and the new version.
-const upgradePostgres = `cd /tmp; rm -f /var/lib/postgresql/$0/main/standby.signal
-pg_ctlcluster $0 main start; pg_ctlcluster $0 main stop
-runuser -u postgres -- /usr/lib/postgresql/$1/bin/pg_upgrade -b /usr/lib/postgresql/$0/bin -B /usr/lib/postgresql/$1/bin -d /etc/postgresql/$0/main -D /etc/postgresql/$1/main`
-
 func TestPostgresFeedsConsumersAcrossAnUpgrade(t *testing.T) {
 	alongside(t)
 	const newest = "18"
@@ -115,10 +111,8 @@ func TestPostgresFeedsConsumersAcrossAnUpgrade(t *testing.T) {
 	c.feedsConsumers("")
 
 	rows, primary := c.sql("SELECT count(*) FROM written"), c.promoted("db")
-	c.script("n1", "crm -y resource stop db-clone")
-	c.scriptOnAll("pg_createcluster " + newest + " main --port 5432 --start-conf manual -- --no-data-checksums; [ $(hostname) = " + primary + " ] || rm -r /var/lib/postgresql/" + newest + "/main/*")
-	mustExec(t, c.lab, primary, "sh", "-ec", upgradePostgres, version, newest)
-	t.Log(c.script("n1", "sed -i 's|/"+version+"/main|/"+newest+"/main|' /db.hcl; crm -y apply /db.hcl 2>&1; crm -y db restore "+primary+" 2>&1"))
+	c.must(c.lab.Install(primary, hosts.File{Path: "/db.hcl", Data: []byte(c.script("n1", "cat /db.hcl") + "\n")}))
+	c.follow("postgresql.md", "Major upgrades", "n1", primary, "15", version, "18", newest)
 	c.await("a primary with replicas", time.Minute, c.streams)
 	if got := c.sql("SELECT count(*), current_setting('server_version_num')::int / 10000 FROM written"); got != rows+"|"+newest {
 		t.Fatalf("the rows and the version are %s, want %s and %s", got, rows, newest)

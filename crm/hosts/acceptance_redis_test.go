@@ -27,6 +27,12 @@ redis-cli -s setup.sock shutdown save`
 
 // redisCluster applies the template to new hosts, of which n2 has data. server replaces Debian's program unless it is "".
 func redisCluster(t *testing.T, count int, server string) (*cluster, *database) {
+	c, db := redisHosts(t, count, server)
+	c.configureFrom("../../examples/redis/redis.hcl")
+	return c, db
+}
+
+func redisHosts(t *testing.T, count int, server string) (*cluster, *database) {
 	if _, err := exec.LookPath("redis-server"); err != nil {
 		testenv.Missing(t, "needs redis-server (package redis-server)")
 	}
@@ -38,7 +44,6 @@ func redisCluster(t *testing.T, count int, server string) (*cluster, *database) 
 	c.onAll(func(name string) error { return c.lab.Install(name, files...) })
 	t.Log(mustExec(t, c.lab, "n2", "redis-server", "--version"))
 	mustExec(t, c.lab, "n2", "bash", "-ec", createRedis)
-	c.configureFrom("../../examples/redis/redis.hcl")
 	return c, &database{
 		resource: "redis", process: "redis-server", port: "6379", data: "/var/lib/redis", create: createRedis, connect: connectRedis(count, 1), ready: c.streams,
 		mishaps: []mishap{{hostKilled, 6 * time.Second}, {cutOff, 8 * time.Second}, {processKilled, time.Second}, {processFrozen, 13 * time.Second}, {standby, time.Second}},
@@ -53,7 +58,10 @@ func (c *cluster) redis(host, command string) string {
 func TestRedis(t *testing.T) {
 	alongside(t)
 	onHosts(t, 3, func(t *testing.T, count int) {
-		c, db := redisCluster(t, count, "")
+		c, db := redisHosts(t, count, "")
+		c.configure("")
+		c.script("n1", "printf secret | crm secret set redis")
+		c.follow("redis.md", "Redis and Valkey", "10.77.0.102", "10.77.0.100")
 		c.primaryFails(db)
 		c.awaitLags()
 		if c.redis("n1", "sismember written before") != "1" {

@@ -63,7 +63,7 @@ func servedTemplates(t *testing.T) []served {
 	const readOnly = `cd /; runuser -u postgres -- psql -h /run/postgresql -c 'ALTER SYSTEM SET default_transaction_read_only = %s' -c 'SELECT pg_reload_conf()'`
 	const account = `crm -y run --on @db_ip "mysql -S /run/mysqld/site.sock -e 'ALTER USER site ACCOUNT %s'"`
 	mysqlAccount := [2]string{`mysql -e "SET sql_log_bin=0; ALTER USER holdfast_replication ACCOUNT LOCK"`, `mysql -e "SET sql_log_bin=0; ALTER USER holdfast_replication ACCOUNT UNLOCK"`}
-	_, ganeshaFiles := ganeshaTemplate(t)
+	ganeshaFiles := ganeshaFiles(t)
 	backends := []string{"192.0.2.21", "10.77.0.11", "192.0.2.22", "10.77.0.12"}
 	return []served{
 		{

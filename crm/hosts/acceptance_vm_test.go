@@ -96,7 +96,8 @@ func TestVirtualMachine(t *testing.T) {
 	g.seen.Stop() // both look for the web service
 	g.asked.Stop()
 	t.Cleanup(g.showLogs)
-	g.configure("", mustExec(t, g.lab, "n1", "crm", "new", "vm", "--var=ip=10.77.1.100", "--var=port=7"))
+	g.configure("")
+	g.follow("virtual-machines.md", "Setup", "192.0.2.130", "10.77.1.100 --var port=7", "crm apply", "crm apply --no-wait")
 	g.connect()
 	for range repetitions(1) {
 		source, began := g.onlyHost(), time.Now()

@@ -5,16 +5,25 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"os/exec"
 	"regexp"
 	"strings"
+	"testing"
 	"time"
+
+	"github.com/holdfast-ha/holdfast/internal/testenv"
 )
 
 // typed is a command of a transcript, "n1# COMMAND", and the lines behind it. In those "…" stands for any
 // part of a line, or alone for any lines, and the number of blanks does not count.
-type typed struct{ host, command, prints string }
+type typed struct {
+	host, command, prints string
+	mustSucceed           bool // the exit status must be 0
+}
 
-var promptLine = regexp.MustCompile(`^(n\d)# (.*)\n`)
+const anyOutput = "…\n"
+
+var promptLine = regexp.MustCompile(`^([nab]\d|client|` + labMachine + `)# (.*)\n`)
 
 // readTranscript skips comments, which begin with "# ".
 func readTranscript(text string) (list []typed) {
@@ -43,59 +52,82 @@ type shell struct {
 	lines *bufio.Reader
 }
 
-func (c *cluster) newShell(host string) *shell {
-	c.t.Helper()
-	cmd, err := c.lab.Command(c.t.Context(), host, "bash")
-	c.must(err)
-	cmd.Env = append(cmd.Env, "ETCDCTL_DIAL_TIMEOUT=30s", "ETCDCTL_COMMAND_TIMEOUT=30s") // the machine may be busy
-	in, err := cmd.StdinPipe()
-	c.must(err)
+func newShell(t testing.TB, bash *exec.Cmd) *shell {
+	t.Helper()
+	in, err := bash.StdinPipe()
+	if err != nil {
+		t.Fatal(err)
+	}
 	out, writer, err := os.Pipe()
-	c.must(err)
+	if err != nil {
+		t.Fatal(err)
+	}
 	defer writer.Close()
-	cmd.Stdout, cmd.Stderr = writer, writer
-	c.must(cmd.Start())
-	c.t.Cleanup(func() {
-		_ = cmd.Wait() // the test's context has killed it
+	bash.Stdout, bash.Stderr = writer, writer
+	if err := bash.Start(); err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() {
+		_ = bash.Wait() // the test's context has killed it
 		out.Close()
 	})
+	if _, err := io.WriteString(in, "export ETCDCTL_DIAL_TIMEOUT=30s ETCDCTL_COMMAND_TIMEOUT=30s\n"); err != nil { // the machine may be busy
+		t.Fatal(err)
+	}
 	return &shell{in, out, bufio.NewReader(out)}
 }
 
-// run returns what was printed until the command ended.
-func (s *shell) run(command string, deadline time.Time) (out string, err error) {
+// run returns what was printed until the command ended, and whether its exit status was 0.
+func (s *shell) run(command string, deadline time.Time) (out string, succeeded bool, err error) {
 	const end = "\x1e"
 	if err := s.out.SetReadDeadline(deadline); err != nil {
-		return "", err
+		return "", false, err
 	}
-	if _, err := fmt.Fprintf(s.in, "{ %s\n} </dev/null; printf %s\n", command, end); err != nil {
-		return "", err
+	if _, err := fmt.Fprintf(s.in, "{ %s\n} </dev/null; printf %s$?%[2]s\n", command, end); err != nil {
+		return "", false, err
 	}
-	out, err = s.lines.ReadString(end[0])
-	return strings.TrimSuffix(out, end), err
+	if out, err = s.lines.ReadString(end[0]); err != nil {
+		return out, false, err
+	}
+	status, err := s.lines.ReadString(end[0])
+	return strings.ReplaceAll(strings.TrimSuffix(out, end), "\r\n", "\n"), status == "0"+end, err
 }
 
 // looks are the commands that a person repeats until a job in the background has done its part.
-var looks = regexp.MustCompile(`^(cat|crm kv get|crm lock list|crm job list)\b`)
+var looks = regexp.MustCompile(`^(cat|crm kv get|crm lock list|crm job list|crm history|crm status|crm site status)\b|^crm lb$`)
 
-// play types a transcript, and compares what is printed.
+// play types a transcript on the cluster's hosts, and compares what is printed.
 func (c *cluster) play(transcript []typed) {
 	c.t.Helper()
+	play(c.t, func(host string) (*exec.Cmd, error) { return c.lab.Command(c.t.Context(), host, "bash") }, transcript)
+}
+
+// play types a transcript into one shell for each host, and compares what is printed.
+func play(t testing.TB, bash func(host string) (*exec.Cmd, error), transcript []typed) {
+	t.Helper()
 	shells := map[string]*shell{}
 	for _, l := range transcript {
 		if shells[l.host] == nil {
-			shells[l.host] = c.newShell(l.host)
+			cmd, err := bash(l.host)
+			if err != nil {
+				t.Fatal(err)
+			}
+			shells[l.host] = newShell(t, cmd)
 		}
-		deadline, tick := time.Now().Add(time.Minute), time.Tick(200*time.Millisecond)
-		out, err := shells[l.host].run(l.command, deadline)
-		for err == nil && !l.matches(out) && looks.MatchString(l.command) && time.Until(deadline) > 30*time.Second {
+		began, deadline, tick := time.Now(), time.Now().Add(testenv.Hang), time.Tick(200*time.Millisecond)
+		out, succeeded, err := shells[l.host].run(l.command, deadline)
+		for err == nil && !l.matches(out) && looks.MatchString(l.command) && time.Since(began) < 30*time.Second {
 			<-tick
-			out, err = shells[l.host].run(l.command, deadline)
+			out, succeeded, err = shells[l.host].run(l.command, deadline)
 		}
-		c.t.Logf("%s# %s\n%s", l.host, l.command, out)
-		c.must(err)
-		if !l.matches(out) {
-			c.t.Fatalf("it should print:\n%s", l.prints)
+		t.Logf("%s# %s\n%s", l.host, l.command, out)
+		switch {
+		case err != nil:
+			t.Fatal(err)
+		case !l.matches(out):
+			t.Fatalf("it should print:\n%s", l.prints)
+		case l.mustSucceed && !succeeded:
+			t.Fatal("the command has failed")
 		}
 	}
 }

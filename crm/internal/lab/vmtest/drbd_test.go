@@ -49,7 +49,7 @@ var drbdRestores = []struct {
 func TestStorageDRBD(t *testing.T) {
 	l := newStorageLab(t, "--local-disk 32")
 	l.mount, l.disk, l.repair = "mirror_fs", "/dev/local", "drbdadm adjust mirror"
-	text := withWriter(l.template("drbd", "disk=/dev/local"), "mirror")
+	text := withWriter(l.documentedTemplate("volumes.md", "drbd", "/dev/sdb", "/dev/local"), "mirror")
 	l.shell("n1", "crm -y maintenance on")
 	l.Log(l.must("apply -y", l.file("mirror.hcl", text)))
 	l.shell("n1", `crm -y run --on n1,n2 'drbdadm create-md mirror && drbdadm up mirror'

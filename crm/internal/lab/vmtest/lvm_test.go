@@ -22,7 +22,7 @@ func TestStorageLVM(t *testing.T) {
 	l := newStorageLab(t, "--disk /dev/shared:400:none")
 	l.mount = "data_fs"
 	l.makeVolume("/dev/shared", "vg_data", "data", "/srv/data")
-	l.must("apply -y", l.file("data.hcl", withWriter(l.template("lvm"), "data")))
+	l.must("apply -y", l.file("data.hcl", withWriter(l.documentedTemplate("volumes.md", "lvm"), "data")))
 	if out, _ := l.try("exec n1 crm doctor"); strings.Contains(out, "validation-failed") {
 		t.Errorf("the passive node is expected to lack the device:\n%s", out)
 	}

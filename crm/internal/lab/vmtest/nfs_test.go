@@ -23,7 +23,7 @@ func TestStorageNFS(t *testing.T) {
 	l.shell(client, "systemctl disable --now holdfast-witness")
 	l.shell("n1", "crm -y cluster remove "+client)
 	l.makeVolume("/dev/shared", "vg_nfs", "export", "/srv/nfs /srv/nfs-state", "lvcreate --name state --size 32M vg_nfs", "mkfs.ext4 /dev/vg_nfs/state")
-	text := strings.Replace(l.template("nfs", "ip=10.77.0.101/24", "clients=10.77.0.0/24"), `no_subtree_check)\n`, `no_subtree_check)\n/srv/nfs/export/deleted *(ro)\n`, 1)
+	text := strings.Replace(l.documentedTemplate("nfs.md", "nfs", "192.0.2.7", "10.77.0.101", "192.0.2.0", "10.77.0.0"), `no_subtree_check)\n`, `no_subtree_check)\n/srv/nfs/export/deleted *(ro)\n`, 1)
 	l.Log(l.must("apply -y", l.file("nfs.hcl", text)))
 	l.expect(78, "snyc", "apply -y", l.file("nfs.hcl", strings.Replace(text, "rw,sync", "rw,snyc", 1)))
 	l.shell(client, `mkdir /srv/nfs; mount -t nfs4 10.77.0.101:/ /srv/nfs; touch /srv/nfs/records

@@ -2,7 +2,10 @@ package vmtest
 
 import (
 	"fmt"
+	"os"
 	"os/exec"
+	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -49,11 +52,24 @@ func (l testLab) onBoth(script string) {
 }
 
 // template returns the output of 'crm new'.
-func (l testLab) template(name string, vars ...string) string {
+func (l testLab) template(name string, options ...string) string {
 	l.Helper()
-	text, err := exec.Command("crm", append([]string{"new", name}, lists.Map(vars, func(v string) string { return "--var=" + v })...)...).Output()
+	text, err := exec.Command("crm", append([]string{"new", name}, options...)...).Output()
 	l.check(err)
 	return string(text)
+}
+
+// documentedTemplate returns the file that the first 'crm new NAME FILE' on a page of the manual generates. The edits are
+// pairs of old and new text for the command's options.
+func (l testLab) documentedTemplate(page, name string, edits ...string) string {
+	l.Helper()
+	manual, err := os.ReadFile(filepath.Join(testenv.Root(l), "docs", page))
+	l.check(err)
+	command := regexp.MustCompile(`crm new ` + name + ` \w+\.hcl((?: --var [\w=./]+)*)`).FindSubmatch(manual)
+	if command == nil {
+		l.Fatalf("docs/%s does not generate the template %s", page, name)
+	}
+	return l.template(name, strings.Fields(strings.NewReplacer(edits...).Replace(string(command[1])))...)
 }
 
 // withWriter appends the lab's writer for /srv/NAME to the group at the end of a template.
