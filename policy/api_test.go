@@ -147,6 +147,7 @@ func TestOrderOfRecords(t *testing.T) {
 		{"pending in the same transition", pending("d", 5), done("n1", 0, 10), 1},
 		{"pending in a later transition", pending("d", 6), done("n1", 1, 10), 1},
 		{"pending in an earlier transition", pending("d", 0), done("n1", 1, 10), -1},
+		{"pending in a transition with an invalid number", pending("d", -2), done("n1", 1, 10), 0},
 		{"pending outside any transition", pending("d", -1), done("n1", 1, 10), 1},
 		{"pending under another controller", pending("e", 1), done("n1", 1, 10), 1},
 		{"pending without a transition", pending("d", Unset), done("n1", 1, 10), 0},
