@@ -109,7 +109,7 @@ var commands = []kind{
 		optional(8, (*SetConfig).hasPlan, (*SetConfig).dropPlan),
 		optional(9, func(c *SetConfig) bool { return len(c.Parted) > 0 }, func(c *SetConfig) { c.Parted = nil }), // else the status does not warn of them
 		{format: (*SetConfig).format},
-		required(JobRulesFormat, (*SetConfig).hasNewJobSyntax),
+		required(JobRulesFormat, (*SetConfig).needsJobRulesFormat),
 	}},
 	row[SetDraft]{since: 8, apply: (*transition).setDraft, unchanged: sameDraft},
 
@@ -270,7 +270,7 @@ var commands = []kind{
 		required(8, func(r *RestoreBackup) bool { return r.Settings.needsFormat8() || len(r.Certificates) > 0 }),
 		required(9, func(r *RestoreBackup) bool { return len(r.Settings.Jobs) > 0 }),
 		required(accessFormat, (*RestoreBackup).hasSiteCertificate),
-		required(JobRulesFormat, func(r *RestoreBackup) bool { return r.Config.hasNewJobSyntax() }),
+		required(JobRulesFormat, func(r *RestoreBackup) bool { return r.Config.needsJobRulesFormat() }),
 	}},
 }
 

@@ -73,8 +73,8 @@ func (t *transition) jobs() *jobstate.Edit {
 // JobRulesFormat is the log format from which renames are declared and a newer run withdraws a success.
 const JobRulesFormat = 10
 
-// hasNewJobSyntax reports whether a configuration's jobs need [JobRulesFormat].
-func (c *SetConfig) hasNewJobSyntax() bool {
+// needsJobRulesFormat reports whether a configuration's jobs need [JobRulesFormat].
+func (c *SetConfig) needsJobRulesFormat() bool {
 	return slices.ContainsFunc(c.Jobs, func(j jobstate.Spec) bool {
 		return len(j.Locations) > 0 || j.Background != "" || j.RenamedFrom != "" || j.Ticket != "" || schedule.IsQuartz(j.Schedule) ||
 			slices.ContainsFunc(c.Files, func(f file.Spec) bool { return slices.Contains(f.On, j.Name) })

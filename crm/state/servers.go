@@ -38,12 +38,22 @@ func (d ServerDrain) Holds(now time.Time) bool {
 	return d.On && (d.Until == 0 || now.UnixMilli() < d.Until)
 }
 
+func (d ServerDrain) signed(by string, at int64) ServerDrain {
+	d.By, d.At = by, at
+	return d
+}
+
 // ServerWeight replaces a server's configured weight. The zero value does not.
 type ServerWeight struct {
 	On    bool   `json:"on,omitempty"`
 	Value int    `json:"value,omitempty"`
 	By    string `json:"by,omitempty"`
 	At    int64  `json:"at,omitempty"`
+}
+
+func (w ServerWeight) signed(by string, at int64) ServerWeight {
+	w.By, w.At = by, at
+	return w
 }
 
 // SetVerdicts replaces the verdicts on the servers of a virtual server.
@@ -86,7 +96,7 @@ func (t *transition) setServer(c *SetServer) *Refusal {
 	if d := c.Drain; d != nil {
 		said := "ready"
 		if set.Drain = (ServerDrain{}); d.On {
-			said, set.Drain = "drained", ServerDrain{On: true, Until: d.Until, By: t.c.By, At: t.c.At}
+			said, set.Drain = "drained", d.signed(t.c.By, t.c.At)
 		}
 		if set.Drain.Until != 0 {
 			said += " for " + (time.Duration(d.Until-t.c.At) * time.Millisecond).Round(time.Second).String()
@@ -96,7 +106,7 @@ func (t *transition) setServer(c *SetServer) *Refusal {
 	if w := c.Weight; w != nil {
 		said := "as configured"
 		if set.Weight = (ServerWeight{}); w.On {
-			said, set.Weight = strconv.Itoa(w.Value), ServerWeight{On: true, Value: w.Value, By: t.c.By, At: t.c.At}
+			said, set.Weight = strconv.Itoa(w.Value), w.signed(t.c.By, t.c.At)
 		}
 		t.audit(AuditRecord{Resource: c.Resource}, "resource %s: server %s weight %s", c.Resource, c.Server, said)
 	}
@@ -105,6 +115,13 @@ func (t *transition) setServer(c *SetServer) *Refusal {
 	}
 	t.s.Settings.Servers = withEntry(t.s.Settings.Servers, c.Resource, servers)
 	return nil
+}
+
+// sameServer reports whether a command would change only the author and the time of a server's settings.
+func sameServer(c *SetServer, x comparison) bool {
+	is := x.before.Settings.Servers[c.Resource][c.Server]
+	return (c.Drain == nil || c.Drain.signed(is.Drain.By, is.Drain.At) == is.Drain) &&
+		(c.Weight == nil || c.Weight.signed(is.Weight.By, is.Weight.At) == is.Weight)
 }
 
 // endServers forgets the servers of a virtual server that is gone.

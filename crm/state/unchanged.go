@@ -83,12 +83,6 @@ func sameMove(m *Move, x comparison) bool {
 	return is.Node == m.Node && !is.Returns && is.Until > x.now.Unix()
 }
 
-func sameServer(c *SetServer, x comparison) bool {
-	is := x.before.Settings.Servers[c.Resource][c.Server]
-	return (c.Drain == nil || c.Drain.On == is.Drain.On && c.Drain.Until == is.Drain.Until) &&
-		(c.Weight == nil || c.Weight.On == is.Weight.On && c.Weight.Value == is.Weight.Value)
-}
-
 // sameSettings compares what operators and agents have set, and what backups keep of other objects.
 func sameSettings[T any](_ *T, x comparison) bool {
 	a, b := x.before, x.after()

@@ -16,7 +16,7 @@ const (
 	MaxEntries = 2000 // files in all directories
 )
 
-// Spec is a file block.
+// Spec is a file block. A change to any field makes a new version of the file, which is delivered and rolled out again.
 type Spec struct {
 	Path string `json:"path"`
 
