@@ -6,8 +6,6 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-
-	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 )
 
 // Level is a set of devices that together fence the target.
@@ -137,9 +135,18 @@ func (p *planner) nothing(topology bool) {
 	}
 }
 
+func (p *planner) names() []string {
+	names := make([]string, 0, len(p.devices))
+	for name := range p.devices {
+		names = append(names, name)
+	}
+	slices.Sort(names)
+	return names
+}
+
 // automatic are the devices that could be given another target.
 func (p *planner) automatic() []string {
-	return slices.DeleteFunc(mapkeys.Sorted(p.devices), func(name string) bool {
+	return slices.DeleteFunc(p.names(), func(name string) bool {
 		class := p.devices[name].class()
 		return class == Manual || class == Guard
 	})
@@ -209,7 +216,7 @@ func (p *planner) sound(level Level) bool {
 // eachAlone makes a level of every device that can fence the target: those of
 // higher priority first, then by name, and a manual one always last.
 func (p *planner) eachAlone() []Level {
-	names := mapkeys.Sorted(p.devices)
+	names := p.names()
 	slices.SortStableFunc(names, func(a, b string) int {
 		da, db := p.devices[a], p.devices[b]
 		return cmp.Or(cmp.Compare(last(da), last(db)), cmp.Compare(priority(db), priority(da)))
@@ -288,7 +295,7 @@ func Unfencing(target string, devices []Device) ([]Level, []Problem) {
 // node that is unfenced needs every one of them.
 func (p *planner) unfencing() []Level {
 	level := Level{Index: 1}
-	for _, name := range mapkeys.Sorted(p.devices) {
+	for _, name := range p.names() {
 		d := p.devices[name]
 		if d.class() != Fabric || d.cutsNetwork() { // a node that asks to be unfenced has its network
 			continue

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"os/exec"
 	"strings"
 	"time"
 
@@ -185,7 +184,7 @@ func (a *Agent) runHelper(ctx context.Context, c config, s source, dir string) e
 	if ctx.Err() != nil {
 		return fmt.Errorf("%s timed out and was killed: check that the server is reachable", c.helper)
 	}
-	if err != nil && !errors.Is(err, exec.ErrWaitDelay) { // a server that it has started may keep the output open
+	if err != nil {
 		return fmt.Errorf("%s: %w: %s", c.helper, err, lastLine(string(out)))
 	}
 	return nil

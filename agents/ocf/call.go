@@ -75,7 +75,6 @@ func (a *Agent) prepare(ctx context.Context, c command, out *output) *program.Cm
 	cmd.Env, cmd.Dir = c.env, "/"
 	cmd.Stdout, cmd.Stderr = io.MultiWriter(&out.log, &out.stdout), io.MultiWriter(&out.log, &out.stderr)
 	cmd.WaitDelay = drain
-	cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true}
 	cmd.Grace, cmd.AwaitGroup, cmd.KillWait = a.cfg.Grace, a.awaitGroup, reapWithin
 	return cmd
 }

@@ -178,6 +178,16 @@ func TestAScriptThatHangsEndsWithItsTime(t *testing.T) {
 	}
 }
 
+func TestAScriptMayLeaveAChildBehind(t *testing.T) {
+	path := filepath.Join(t.TempDir(), "alert.sh")
+	if err := os.WriteFile(path, []byte("#!/bin/sh\nwhile echo; do sleep 0.1; done &\n"), 0o755); err != nil { // the child ends with its output
+		t.Fatal(err)
+	}
+	if err := sender.Send(t.Context(), call(t, config.Alert{Kind: "script", Path: path}), lost); err != nil {
+		t.Fatal(err)
+	}
+}
+
 func TestAWebhookIsSigned(t *testing.T) {
 	var body map[string]any
 	var signature string

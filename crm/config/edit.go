@@ -68,7 +68,7 @@ func DeleteDefault(set Set, of, name string) (Set, error) {
 // number or boolean where that is the same. A parameter takes "secret:NAME" for
 // secret("NAME"), and "secret:text=secret:NAME" for the text that looks like it.
 func SetArgument(set Set, id, path, value string) (Set, error) {
-	s, at, arg, err := locate(set, id, path, true)
+	s, at, arg, err := locate(withoutCopies(set, id, path), id, path, true)
 	if err != nil {
 		return set, err
 	}
@@ -85,7 +85,7 @@ func SetExpression(set Set, id, path, expression string) (Set, error) {
 	if _, err := parseText("expression", []byte("x = "+expression+"\n")); err != nil {
 		return set, fmt.Errorf("the new value of %s: %w", path, err)
 	}
-	s, at, arg, err := locate(set, id, path, true)
+	s, at, arg, err := locate(withoutCopies(set, id, path), id, path, true)
 	if err != nil {
 		return set, err
 	}
@@ -95,14 +95,29 @@ func SetExpression(set Set, id, path, expression string) (Set, error) {
 // DeleteArgument removes one argument of an object, by the same paths. An
 // inner block that is empty then goes too. It is no error when there is none.
 func DeleteArgument(set Set, id, path string) (Set, error) {
+	next, _, err := deleteFirst(withoutCopies(set, id, path), id, path)
+	return next, err
+}
+
+// deleteFirst removes the first argument that a path leads to, and reports whether there was one.
+func deleteFirst(set Set, id, path string) (_ Set, found bool, err error) {
 	s, at, arg, err := locate(set, id, path, false)
-	if err != nil {
-		return set, err
+	if err != nil || at.block == nil || at.block.Body.Attributes[arg] == nil {
+		return set, false, err
 	}
-	if at.block == nil || at.block.Body.Attributes[arg] == nil {
-		return set, nil
+	return s.deleteAttribute(at, arg), true, nil
+}
+
+// withoutCopies keeps only the last of the values that an object's sets without rules have for one name. Another
+// value could hide the edited one. The edit itself reports any error.
+func withoutCopies(set Set, id, path string) Set {
+	for next, found, _ := deleteFirst(set, id, path); found; {
+		var rest Set
+		if rest, found, _ = deleteFirst(next, id, path); found {
+			set, next = next, rest
+		}
 	}
-	return s.deleteAttribute(at, arg), nil
+	return set
 }
 
 // setAttribute replaces the expression of an argument, or adds it.
@@ -148,6 +163,11 @@ func locate(set Set, id, path string, create bool) (*source, place, string, erro
 	kind, rest, deep := strings.Cut(path, ".")
 	switch {
 	case !deep:
+		params := plainInner(at.block, "params", path)
+		isParam := holdsParams(at) && !slices.Contains(reservedInResource, path) && params != nil && params.Body.Attributes[path] != nil
+		if isParam && at.block.Body.Attributes[path] == nil {
+			at = at.into(params)
+		}
 		return s, at, path, checkArgument(path)
 	case kind == "op":
 		return s.locateOp(at, id, rest, create)

@@ -329,6 +329,7 @@ func (s *State) history(n *Node, inFlight []*Operation) []policy.ResourceHistory
 				r.Class, r.Provider, r.Type = op.Class, op.Provider, op.Type
 			}
 			rec := op.pendingRecord()
+			rec.DigestsOf = repeatedOperation(n, op.Action)
 			keepDigests(n, op, &rec)
 			ops = append(ops, rec)
 		}

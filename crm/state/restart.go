@@ -117,6 +117,20 @@ func keepDigests(n *Node, op *Operation, rec *policy.OpRecord) {
 	}
 }
 
+// repeatedOperation returns the operation whose parameters a probe of a running resource repeats, or "". That operation
+// may have parameters of its own, so the engine must compare the probe's digest with the configuration of that operation.
+func repeatedOperation(n *Node, a policy.Action) string {
+	h := n.History[a.HistoryID]
+	if isProbe := a.Task == policy.TaskMonitor && a.IntervalMS == 0; !isProbe || h == nil || h.Last == nil || h.Last.Digest != a.Digest {
+		return ""
+	}
+	switch h.Last.Task {
+	case policy.TaskStart, policy.TaskPromote, policy.TaskMigrateFrom:
+		return h.Last.Task
+	}
+	return ""
+}
+
 // Restart has a resource stopped and started where it is, with all that it consists of.
 type Restart struct {
 	Resource string `json:"resource"`

@@ -155,6 +155,9 @@ func (t *transition) record(n *Node, op *Operation, rec policy.OpRecord) {
 	rec.Key = fmt.Sprintf("%s_%s_%d", name, rec.Operation, rec.IntervalMS)
 	rec.ExpectedRC = int64(op.Action.ExpectedRC)
 	rec.Digest = op.Action.Digest
+	if t.c.Log >= 11 && foundRunning(rec) {
+		rec.DigestsOf = repeatedOperation(n, op.Action)
+	}
 	keepDigests(n, op, &rec)
 	rec.MigrateSource, rec.MigrateTarget = op.Action.MigrateSource, op.Action.MigrateTarget
 	switch op.Action.Task {

@@ -2,10 +2,13 @@ package program
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"io"
+	"os"
 	"os/exec"
+	"strconv"
 	"syscall"
 	"time"
 
@@ -15,7 +18,8 @@ import (
 // ErrSurvived reports that a program has not exited within [Cmd.KillWait] after SIGKILL.
 var ErrSurvived = errors.New("the process did not exit after SIGKILL")
 
-// Cmd is a program that leads its own process group. The group is killed if the context ends before the program does.
+// Cmd is a program that leads its own session and process group. If the context ends before the program does, the
+// whole session is killed. Only a daemon that has started a session of its own survives.
 //
 // Every signal is sent before the program is reaped. Until then the kernel cannot reuse its process ID, so a
 // signal never reaches an unrelated group.
@@ -48,13 +52,16 @@ func Command(ctx context.Context, path string, args ...string) *Cmd {
 	return &Cmd{Cmd: exec.Command(path, args...), Starter: (*exec.Cmd).Start, ctx: ctx}
 }
 
-// Start starts the program in a new process group, or in a new session if SysProcAttr asks for one.
+// Start starts the program in a new session.
 func (c *Cmd) Start() error {
 	if err := c.ctx.Err(); err != nil {
 		c.Interrupted = true
 		return err
 	}
-	leadGroup(c.Cmd)
+	if c.SysProcAttr == nil {
+		c.SysProcAttr = &syscall.SysProcAttr{}
+	}
+	c.SysProcAttr.Setsid = true
 	if c.Linger > 0 && c.Stdout != nil {
 		c.outputClosed = make(chan struct{})
 		watched := &watchedOutput{c.Stdout, c.outputClosed}
@@ -66,8 +73,8 @@ func (c *Cmd) Start() error {
 	return c.Starter(c.Cmd)
 }
 
-// Wait returns when the program has been reaped, with the errors of [exec.Cmd.Wait]. The exception is
-// [ErrSurvived]: the program is then reaped in the background, and ProcessState must not be read.
+// Wait returns when the program has been reaped, with the errors of [exec.Cmd.Wait]. A child that keeps the output
+// open is no error. After [ErrSurvived], the program is reaped in the background, and ProcessState must not be read.
 func (c *Cmd) Wait() error {
 	exited := make(chan struct{})
 	go func() {
@@ -80,7 +87,7 @@ func (c *Cmd) Wait() error {
 			closedWithin(c.outputClosed, c.Linger)
 			c.signalGroup(syscall.SIGKILL)
 		}
-		return c.Cmd.Wait()
+		return c.reap()
 	case <-c.ctx.Done():
 		c.Interrupted = true
 		return c.interrupt(exited)
@@ -98,7 +105,7 @@ func (c *Cmd) interrupt(exited <-chan struct{}) error {
 		}
 	}
 	c.signalGroup(syscall.SIGKILL)
-	_ = c.Process.Kill() // in case the program has moved to another group
+	killSession(c.Process.Pid)
 	if c.KillWait > 0 && !closedWithin(exited, c.KillWait) {
 		go func() {
 			<-exited
@@ -107,10 +114,29 @@ func (c *Cmd) interrupt(exited <-chan struct{}) error {
 		return ErrSurvived
 	}
 	<-exited
-	if err := c.Cmd.Wait(); err != nil && !errors.Is(err, exec.ErrWaitDelay) {
+	return cmp.Or(c.reap(), c.ctx.Err())
+}
+
+func (c *Cmd) reap() error {
+	if err := c.Cmd.Wait(); !errors.Is(err, exec.ErrWaitDelay) {
 		return err
 	}
-	return c.ctx.Err()
+	return nil
+}
+
+// killSession kills the other process groups of a session, such as the one that timeout(1) makes for its command.
+func killSession(session int) {
+	entries, _ := os.ReadDir("/proc") // without /proc, only the leader's group is killed
+	for _, entry := range entries {
+		pid, err := strconv.Atoi(entry.Name())
+		if err != nil {
+			continue
+		}
+		group, _ := unix.Getpgid(pid)
+		if id, _ := unix.Getsid(pid); id == session && group > 1 {
+			_ = syscall.Kill(-group, syscall.SIGKILL) // the group may have just ended
+		}
+	}
 }
 
 // Run starts the program and waits for it.
@@ -139,14 +165,6 @@ func (c *Cmd) CombinedOutput() ([]byte, error) {
 
 // signalGroup ignores errors, because the group may have no living member.
 func (c *Cmd) signalGroup(signal syscall.Signal) { _ = syscall.Kill(-c.Process.Pid, signal) }
-
-// leadGroup makes the process the leader of a new group. A new session implies one.
-func leadGroup(cmd *exec.Cmd) {
-	if cmd.SysProcAttr == nil {
-		cmd.SysProcAttr = &syscall.SysProcAttr{}
-	}
-	cmd.SysProcAttr.Setpgid = !cmd.SysProcAttr.Setsid
-}
 
 // awaitZombie returns when a child has exited, without reaping it.
 func awaitZombie(pid int) {

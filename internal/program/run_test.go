@@ -56,6 +56,7 @@ func TestInterruptionEndsTheGroup(t *testing.T) {
 		grace  time.Duration
 		want   string
 	}{
+		"a child in another group":    {`timeout 100 sh -c "echo >&3; exec sleep 100" & wait`, 0, "signal: killed"},
 		"without grace":               {stubbornChild, 0, "signal: killed"},
 		"only the child ignores TERM": {stubbornChild, never, "signal: terminated"},
 		"all ignore TERM":             {`trap '' TERM;` + stubbornChild, time.Millisecond, "signal: killed"},

@@ -81,7 +81,10 @@ func (s Settings) prepare(cmd *exec.Cmd) {
 	if s.Mark != (Mark{}) {
 		cmd.Env = append(slices.Clone(cmd.Env), s.Mark.String())
 	}
-	leadGroup(cmd)
+	if cmd.SysProcAttr == nil {
+		cmd.SysProcAttr = &syscall.SysProcAttr{}
+	}
+	cmd.SysProcAttr.Setpgid = !cmd.SysProcAttr.Setsid
 	if s.locksMemory && os.Geteuid() == 0 {
 		if has, _ := unix.PrctlRetInt(unix.PR_CAPBSET_READ, unix.CAP_IPC_LOCK, 0, 0, 0); has == 1 {
 			cmd.SysProcAttr.AmbientCaps = []uintptr{unix.CAP_IPC_LOCK}

@@ -4,11 +4,9 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"maps"
 	"slices"
 	"time"
 
-	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 	"go.etcd.io/raft/v3/raftpb"
 )
 
@@ -42,7 +40,11 @@ func (r *Roster) setAddresses(c SetAddresses) error {
 	if c.Base != r.AddressRevision {
 		return ErrAddressesChanged
 	}
-	ids := mapkeys.Sorted(c.Members) // every member must report the same error
+	var ids []ID
+	for id := range c.Members {
+		ids = append(ids, id)
+	}
+	slices.Sort(ids) // every member must report the same error
 	for _, id := range ids {
 		m, a := r.Member(id), c.Members[id]
 		if m == nil {
@@ -98,7 +100,18 @@ func (b AddressBook) Locate(p Peer) Peer {
 }
 
 func (b AddressBook) clone() AddressBook {
-	return AddressBook{maps.Clone(b.Newest), maps.Clone(b.Pinned)}
+	return AddressBook{cloneMap(b.Newest), cloneMap(b.Pinned)}
+}
+
+func cloneMap[K comparable, V any](m map[K]V) map[K]V {
+	if m == nil {
+		return nil
+	}
+	out := make(map[K]V, len(m))
+	for k, v := range m {
+		out[k] = v
+	}
+	return out
 }
 
 // AddressBook returns what has to be stored for [Options.Book].

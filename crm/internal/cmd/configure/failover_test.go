@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"regexp"
 	"strconv"
+	"strings"
 	"testing"
 
 	"github.com/holdfast-ha/holdfast/examples"
@@ -67,13 +68,19 @@ func TestEveryTemplateHasAFailoverTest(t *testing.T) {
 
 var examplePath = regexp.MustCompile(`examples/(\S+\.hcl)`)
 
-// usesTemplate reports whether Go source has a string literal with the template's name or the path of its file.
+// usesTemplate reports whether Go source has a string literal with the template's name, the path of its file,
+// or a page of the manual that creates it.
 func usesTemplate(source []byte, x template) bool {
 	var s scanner.Scanner
 	s.Init(token.NewFileSet().AddFile("", -1, len(source)), source, nil, 0)
 	for _, kind, literal := s.Scan(); kind != token.EOF; _, kind, literal = s.Scan() {
 		if literal == strconv.Quote(x.Name) {
 			return true
+		}
+		if page, _ := strconv.Unquote(literal); strings.HasSuffix(page, ".md") {
+			if text, _ := os.ReadFile("../../../../docs/" + page); bytes.Contains(text, []byte("# crm new "+x.Name+" ")) {
+				return true
+			}
 		}
 		if m := examplePath.FindStringSubmatch(literal); m != nil {
 			if text, _ := examples.Files.ReadFile(m[1]); bytes.Equal(text, x.text) {

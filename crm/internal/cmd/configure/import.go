@@ -234,6 +234,9 @@ func exportXML(a *console.App, d *config.Decoded, doc *cib.Document) error {
 	for _, j := range d.Jobs {
 		a.Note("%s: omitted, because Pacemaker does not support jobs", j.Name)
 	}
+	for _, f := range d.Files {
+		a.Note("%s: omitted, because Pacemaker does not manage files", f.Path)
+	}
 	for _, alert := range d.Alerts {
 		if alert.Kind != "script" {
 			a.Note("%s: omitted, because Pacemaker does not support alerts of kind %s", alert.Name, alert.Kind)

@@ -14,7 +14,6 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/console"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/exit"
 	"github.com/holdfast-ha/holdfast/crm/internal/language/static"
-	"github.com/holdfast-ha/holdfast/crm/internal/migrate/importer/model"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/internal/lists"
 	"github.com/holdfast-ha/holdfast/internal/plain"
@@ -162,8 +161,8 @@ func newResourceValue(app *console.App, word string) *cobra.Command {
 			}
 		}
 		sets, err := resourceSets(ctx, app, v.Object, about.kind)
-		if value, ok := model.Value(sets, v.Name); ok {
-			return &value, nil
+		if static.Lookup(sets.own, v.Name).Given {
+			return new(static.Lookup(sets.withTemplate, v.Name).Text), nil
 		}
 		return nil, err
 	}
@@ -185,29 +184,36 @@ as 'crm configure set' does. "show" exits with 105 if the resource itself has no
 		Example: fmt.Sprintf("  crm resource %s web set %s\n  crm resource %[1]s web show %[3]s", word, about.example, strings.Fields(about.example)[0]),
 		ValidArgsFunction: completeVerb(app.CompleteResources, func(cmd *cobra.Command, name string) []string {
 			sets, _ := resourceSets(cmd.Context(), app, name, about.kind)
-			return pairNames(sets)
+			return pairNames(sets.own)
 		}),
 	}, get, change)
 }
 
-func resourceSets(ctx context.Context, a *console.App, name, kind string) ([]policy.NVSet, error) {
+// valueSets are a resource's sets of one kind. A set of the template wins if it has a higher score.
+type valueSets struct{ own, withTemplate []policy.NVSet }
+
+func resourceSets(ctx context.Context, a *console.App, name, kind string) (valueSets, error) {
 	read := configure.Outline
 	if kind == "params" {
 		read = configure.PresentPolicy
 	}
 	c, err := read(ctx, a)
 	if err != nil {
-		return nil, err
+		return valueSets{}, err
 	}
 	r := state.FindResource(c, name)
 	if r == nil {
-		return nil, exit.Errorf(exit.NoSuchObject, "there is no resource %s", name)
+		return valueSets{}, exit.Errorf(exit.NoSuchObject, "there is no resource %s", name)
 	}
+	return valueSets{setsOfKind(r, kind), setsOfKind(static.Expanded(r, c), kind)}, nil
+}
+
+func setsOfKind(r *policy.Resource, kind string) []policy.NVSet {
 	params := r.Params
 	if r.Class == "systemd" { // 'crm ra info' lists the unit as a parameter
 		params = append(slices.Clip(params), policy.NVSet{Pairs: []policy.Pair{{Name: "unit", Value: r.Type}}})
 	}
-	return map[string][]policy.NVSet{"params": params, "meta": r.Meta, "utilization": r.Utilization}[kind], nil
+	return map[string][]policy.NVSet{"params": params, "meta": r.Meta, "utilization": r.Utilization}[kind]
 }
 
 // settingOf is the value that a command such as "resource stop" has given a meta-attribute, or "".

@@ -9,6 +9,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/finding"
 	"github.com/holdfast-ha/holdfast/crm/internal/language/static"
 	"github.com/holdfast-ha/holdfast/internal/mapkeys"
+	"github.com/holdfast-ha/holdfast/policy"
 )
 
 // wrongParams has the built-in agents judge the parameters. What they call wrong can start nowhere.
@@ -65,6 +66,25 @@ func quotedSecrets(c *config) (out finding.List) {
 			for _, name := range mapkeys.Sorted(params) {
 				if quotedSecret().MatchString(params[name]) {
 					out = append(out, warn(static.ParamPos(r, name), `the agent receives this text literally; a secret is written as %s = secret("NAME"), without quotes around it`, name).About(r.ID, ""))
+				}
+			}
+		}
+	}
+	return out
+}
+
+// overriddenByTemplate finds the values of a resource that lose against a set of its template with a higher score.
+func overriddenByTemplate(c *config) (out finding.List) {
+	for r := range static.All(c.Config.Resources) {
+		if r.Template == "" {
+			continue
+		}
+		merged := static.Expanded(r, c.Config)
+		for _, sets := range [][2][]policy.NVSet{{r.Params, merged.Params}, {r.Meta, merged.Meta}} {
+			own, effective := static.Flat(sets[0]), static.Flat(sets[1])
+			for _, name := range mapkeys.Sorted(own) {
+				if own[name] != effective[name] {
+					out = append(out, warn(static.ParamPos(*r, name), "%s comes from the template %s, whose set has a higher score", name, r.Template).About(r.ID, ""))
 				}
 			}
 		}

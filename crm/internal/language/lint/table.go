@@ -154,6 +154,7 @@ var table = []lint{
 		remedy:  `Add a vip as the servers' gateway, or write return = "masquerade".`,
 	},
 	{syntax.WithoutEffect, "Parameter without effect", advice, fenceActionParams, "", ""},
+	{syntax.WithoutEffect, "Value without effect", advice, overriddenByTemplate, "", ""},
 	{
 		code: FencingDisabled, title: "Fencing disabled", flags: advice | grave, find: fencingDisabled,
 		meaning: "Fencing is disabled. The resources of a lost node are started elsewhere although they may still be running on that node. In a two-node cluster without a witness, no failover takes place.",
