@@ -36,7 +36,7 @@ func (d *Daemon) runController(ctx context.Context) {
 			d.led.Store(nil)
 			d.decision.Store(nil)
 		} else if decision := d.decision.Load(); decision != last {
-			d.led.Store(&local.Leadership{leading, decision})
+			d.led.Store(&local.Leadership{Term: leading, Decision: decision})
 			d.machine.entries.Notify()
 		}
 		d.noteCrashLoops(crashLoops{c.Pauses(now), c.CrashLoops(now)})

@@ -23,19 +23,19 @@ var searches = regexp.MustCompile(`^(Contains|Has(Pre|Suf)fix|Cut((Pre|Suf)fix)?
 
 // foreignTexts are searched although their fields have such names, because others wrote them.
 var foreignTexts = map[string]string{
-	"agents/contract/params.go r.Reason":                        "the contract tests that an agent's message names the parameter",
-	"agents/contract/params.go p.Text":                          "the same",
-	"agents/internal/replicated/reach.go err.Error()":           "Go's dialer",
-	"agents/postgres/invalidvalue.go text":                      "PostgreSQL",
-	"agents/postgres/nextstart.go err.Error()":                  "PostgreSQL",
-	"agents/postgres/serverlog.go text":                         "PostgreSQL",
-	"crm/internal/change/precheck/judge.go a.Reason":            "an OCF agent, which names a missing path only in its words",
+	"agents/contract/params.go r.Reason":                  "the contract tests that an agent's message names the parameter",
+	"agents/contract/params.go p.Text":                    "the same",
+	"agents/internal/replicated/reach.go err.Error()":     "Go's dialer",
+	"agents/postgres/invalidvalue.go text":                "PostgreSQL",
+	"agents/postgres/nextstart.go err.Error()":            "PostgreSQL",
+	"agents/postgres/serverlog.go text":                   "PostgreSQL",
+	"crm/internal/change/precheck/judge.go a.Reason":      "an OCF agent, which names a missing path only in its words",
 	"crm/internal/service/lb/lbcheck/directors.go a.Text": "the kernel",
-	"crm/internal/change/ops/formernodes.go d.Text":             "a document of the configuration",
-	"crm/internal/cmd/configure/overrides.go d.Text":            "a document of the configuration",
-	"crm/internal/service/lb/lbcmd/lb.go s.Reason":                   "the first and the latest answer of a server",
-	"membership/identity/tlsconfig.go op.Err.Error()":           "Go's TLS has no types for these alerts",
-	"membership/identity/tlsconfig.go err.Error()":              "the same",
+	"crm/internal/change/ops/formernodes.go d.Text":       "a document of the configuration",
+	"crm/internal/cmd/configure/overrides.go d.Text":      "a document of the configuration",
+	"crm/internal/service/lb/lbcmd/lb.go s.Reason":        "the first and the latest answer of a server",
+	"membership/identity/tlsconfig.go op.Err.Error()":     "Go's TLS has no types for these alerts",
+	"membership/identity/tlsconfig.go err.Error()":        "the same",
 }
 
 // TestSentencesAreNotReadBack keeps rewording safe: a program branches on a code or a field. The sentences that
