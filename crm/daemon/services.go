@@ -79,8 +79,8 @@ func (d *Daemon) newServices() {
 		publishFaults: d.publishFaults, exec: func() *executor.Executor { return d.exec }, lags: d.replication, balance: d.agents.balance,
 	}
 	d.coordination = &storeService{
-		Node: node, past: d.machine.past, stateDir: d.cfg.StateDir, store: d.store, locks: d.locks, awaitReplay: d.awaitReplay,
-		publishFaults: d.publishFaults, secret: d.secret,
+		Node: node, past: d.machine.past, stateDir: d.cfg.StateDir, copy: d.machine.store, store: d.store, locks: d.locks,
+		awaitReplay: d.awaitReplay, publishFaults: d.publishFaults, secret: d.secret,
 	}
 	d.history = &historyService{Node: node, past: d.machine.past, peer: d.peer}
 	d.alerts = &alertService{

@@ -38,6 +38,7 @@ type storeService struct {
 	past          *history.Store
 	stateDir      string
 	secret        secretReader
+	copy          *replica.Copy
 	store         *replica.Service
 	locks         *lock.Keeper
 	awaitReplay   func(context.Context) bool
@@ -120,7 +121,7 @@ func (s *storeService) EtcdUsage() (loopback, network, buffers share.Usage) { re
 
 // faults say why applications get no answer on this node, or cannot write.
 func (s *storeService) faults() (out fault.List) {
-	if cause := s.store.Cause(); cause != nil {
+	if cause := s.copy.Cause(); cause != nil {
 		out = fault.List{{Code: fault.StoreBroken, Text: "its copy of the store is broken and cannot serve applications: " + plain.Line(cause.Error(), 90)}}
 	}
 	return slices.Concat(out, s.unserved.list(), s.diskFull.list())
