@@ -1,6 +1,7 @@
 package postgres
 
 import (
+	"context"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -96,14 +97,17 @@ func TestAStartAsByThePackage(t *testing.T) {
 		t.Errorf("an idle primary has to finish: %s", work)
 	}
 	o, _ := ownerOf(w.user)
-	backup := o.Command(t.Context(), filepath.Join(w.bin, "pg_basebackup"), "-h", "127.0.0.1", "-p", w.port, "-d", `user=replicator password=it\'s`, "-r", "32k", "-X", "none", "-D", home+"/backup")
+	ctx, cancel := context.WithCancel(t.Context())
+	defer cancel()
+	backup := o.Command(ctx, filepath.Join(w.bin, "pg_basebackup"), "-h", "127.0.0.1", "-p", w.port, "-d", `user=replicator password=it\'s`, "-r", "32k", "-X", "none", "-D", home+"/backup")
 	if err := backup.Start(); err != nil {
 		t.Fatal(err)
 	}
 	w.until("the backup is named", func() bool {
 		return strings.Contains(w.agents["n1"].Unfinished(t.Context(), "db"), "is sending a base backup")
 	})
-	_, _ = backup.Cancel(), backup.Wait()
+	cancel()
+	_ = backup.Wait()
 
 	w.ask("n1", "SET password_encryption = md5; ALTER ROLE replicator PASSWORD 'it''s'")
 	w.says("n1", agents.Monitor, agents.DegradedMaster, "md5 password", "SET password_encryption")
