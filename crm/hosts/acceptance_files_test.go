@@ -75,6 +75,7 @@ func TestPostgresIsSetUpOnOneNode(t *testing.T) {
 	}
 
 	// The synchronous replica changes twice in a rolling restart.
+	c.await("a replica may take over again", time.Minute, c.mayMove)
 	mustExec(t, c.lab, "n1", "crm", "-y", "resource", "restart", "db", "--rolling")
 
 	// A new rule is in force without a restart.
