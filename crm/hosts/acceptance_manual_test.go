@@ -101,7 +101,7 @@ var labSessions = map[string][]reading{
 			page: "two-sites.md", heading: "Drills", edits: []string{"on b1", "on b…"},
 			prepare: "until crm lab exec a1 -- crm -y site switchover a; do sleep 0.5; done\n" + awaitStandby,
 		},
-		{page: "lab.md", heading: "Two sites", prepare: awaitStandby},
+		{page: "lab.md", heading: "Two sites", prepare: awaitStandby + replayCommit},
 		{
 			page: "two-sites.md", heading: "Takeover",
 			edits: []string{
@@ -116,6 +116,10 @@ const (
 	// awaitStandby waits until site b streams from the current primary, and could become the primary site.
 	awaitStandby = `until crm lab exec b1 -- sh -c 'crm site drill start --dry-run && crm site switchover --dry-run' >/dev/null 2>&1
 		do sleep 0.2; done
+`
+	// replayCommit has site b replay a commit, so that a takeover can name the time of the last one. Only the primary accepts it.
+	replayCommit = `for node in a1 a2; do crm lab exec $node -- su - postgres -c "psql -c 'CREATE TABLE sample ()'" || true; done
+		for node in b1 b2; do until crm lab exec $node -- su - postgres -c "psql -c 'TABLE sample'"; do sleep 0.2; done; done
 `
 	// A change of sites prints these lines only for the steps that take a while.
 	releasing = "  waiting for site a to release the ticket: db is promoted on a1\n"
