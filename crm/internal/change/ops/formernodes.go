@@ -95,5 +95,6 @@ func (s *Service) stillNamed(node string) []string {
 	if len(objects) == 0 {
 		return nil
 	}
-	return []string{"the configuration still refers to the former node " + node + " in " + strings.Join(objects, ", ") + ": remove these unused references with 'crm configure edit'"}
+	return []string{"the configuration still refers to the former node " + node + " in " + strings.Join(objects, ", ") +
+		": unless a new machine will take this name, remove these unused references with 'crm configure edit'"}
 }
