@@ -27,7 +27,7 @@ import (
 // Invariants:
 //
 //   - One node changes at a time, and the next turn begins only after its services are healthy.
-//   - A failure on that node stops the roll. A failure elsewhere only delays it.
+//   - A failure on that node, or on one that has had its turn, stops the roll. A failure elsewhere only delays it.
 func (l *look) nextOfServices() state.StepRoll {
 	t := l.r.Active()
 	if t != nil {
@@ -43,6 +43,9 @@ func (l *look) nextOfServices() state.StepRoll {
 	}
 	if why := l.whyUndecided(); why != "" {
 		return l.waitUpTo(Limit, why)
+	}
+	if why := l.whyEarlierTurnFailed(); why != "" && (t == nil || t.Step != roll.Returning && t.Failed == "") {
+		return fail(why)
 	}
 	switch {
 	case t == nil:
@@ -241,13 +244,13 @@ func (l *look) verify(t *roll.Turn) state.StepRoll {
 	return l.healthyThen(why, roll.Returning, t)
 }
 
-// settleTime is how long the services of a turn must stay healthy. A database that has not restarted reports a bad
-// file only at its next monitor.
+// settleTime is how long the services of a turn must stay healthy. A database may report a bad file or parameter only
+// at its next monitor.
 func (l *look) settleTime(t *roll.Turn) time.Duration {
 	var next time.Duration
 	for instance, h := range l.st.Nodes[t.Node].History {
 		name := state.BaseName(instance)
-		if slices.Contains(t.Work.Watch, name) && len(t.Work.Restart)+len(t.Work.Parameters) == 0 && db.KeepsRecord(state.FindResource(l.st.Config.Policy, name)) {
+		if l.r.Rollout && slices.Contains(t.Work.Watch, name) && db.KeepsRecord(state.FindResource(l.st.Config.Policy, name)) {
 			for _, r := range h.Records {
 				next = max(next, time.Duration(r.IntervalMS)*time.Millisecond)
 			}
@@ -312,18 +315,37 @@ func (l *look) whyHeldBack(t *roll.Turn) string {
 	return ""
 }
 
-func (l *look) whyTurnFailed(t *roll.Turn) string {
-	n := l.st.Nodes[t.Node]
-	if failed := l.st.FailedInTurn(t); len(failed) > 0 {
-		var last state.Failure
-		for _, key := range mapkeys.Sorted(n.Failures) {
-			if instance, _, _ := strings.Cut(key, "#"); state.BaseName(instance) == failed[0] && n.Failures[key].Last >= last.Last {
-				last = n.Failures[key]
-			}
-		}
-		return strings.TrimSuffix(fmt.Sprintf("%s failed on %s: %s", failed[0], t.Node, inquiry.Discreet(l.st, last.Reason)), ": ")
+// whyInstanceFailed describes a failure of a turn's resources on its node since the latest turn began.
+func (l *look) whyInstanceFailed(t *roll.Turn) string {
+	n, failed := l.st.Nodes[t.Node], l.st.FailedInTurn(t)
+	if len(failed) == 0 {
+		return ""
 	}
-	for _, f := range n.Receipt.Faults {
+	var last state.Failure
+	for _, key := range mapkeys.Sorted(n.Failures) {
+		if instance, _, _ := strings.Cut(key, "#"); state.BaseName(instance) == failed[0] && n.Failures[key].Last >= last.Last {
+			last = n.Failures[key]
+		}
+	}
+	return strings.TrimSuffix(fmt.Sprintf("%s failed on %s: %s", failed[0], t.Node, inquiry.Discreet(l.st, last.Reason)), ": ")
+}
+
+// whyEarlierTurnFailed finds a resource that has failed only after its settle time. The next turn could then break
+// the last working instance.
+func (l *look) whyEarlierTurnFailed() (why string) {
+	for _, node := range l.r.In(roll.Done) {
+		if t := l.r.Turn(node); l.st.Nodes[node] != nil && !l.superseded(t) {
+			why = cmp.Or(why, l.whyInstanceFailed(t))
+		}
+	}
+	return why
+}
+
+func (l *look) whyTurnFailed(t *roll.Turn) string {
+	if why := l.whyInstanceFailed(t); why != "" {
+		return why
+	}
+	for _, f := range l.st.Nodes[t.Node].Receipt.Faults {
 		switch {
 		case l.whyFilesBehind(t.Node) != "" || !slices.Contains(t.Work.Files, f.Object):
 		case f.Code == fault.ThenFailed:
