@@ -1,11 +1,13 @@
 package mariadb
 
 import (
+	"fmt"
 	"os/exec"
 	"strings"
 	"testing"
 
 	"github.com/holdfast-ha/holdfast/agents"
+	"github.com/holdfast-ha/holdfast/internal/datagate"
 	"github.com/holdfast-ha/holdfast/internal/testenv"
 )
 
@@ -108,5 +110,28 @@ func TestAPhysicalBackupIsRestored(t *testing.T) {
 	two.sql(t, "INSERT INTO app.t VALUES (1)")
 	testenv.Await(t, "the restored server follows its copy, and may take over", func() bool {
 		return one.answers(t, "SELECT count(*) FROM app.t") == "1" && strings.Contains(all.Attribute("", record), `"whole":true`)
+	})
+}
+
+func TestRestoredDataGetsTheCurrentReplicationPassword(t *testing.T) {
+	one, two, all := newPair(t)
+	one.req.Params["first"], one.req.Params["make-replication-user"] = one.req.Node, "true"
+	promote := func() {
+		one.does(t, one.req, agents.Start, agents.OK, "")
+		one.does(t, one.req, agents.Promote, agents.OK, "")
+	}
+	one.req.Params["replication-password"] = "older"
+	promote()
+	one.does(t, one.req, agents.Stop, agents.OK, "")
+
+	one.req.Params["replication-password"] = two.req.Params["replication-password"]
+	choice := fmt.Sprintf(`{"node":%q,"record":"mariadb-%s"}`, one.req.Node, one.req.Resource)
+	_ = all.SetAttribute(t.Context(), "", one.req.Resource+datagate.ChoiceSuffix, choice)
+	promote()
+	one.watch()
+	two.does(t, two.req, agents.Start, agents.OK, "")
+	two.watch()
+	testenv.Await(t, "the replica may take over", func() bool {
+		return strings.Contains(all.Attribute("", "mariadb-"+one.req.Resource), `"whole":true`)
 	})
 }

@@ -131,3 +131,20 @@ func TestOnlyHistoryFilesAreRestored(t *testing.T) {
 		}
 	}
 }
+
+// A rollout that fails gives a replica another data directory, and then its previous one again.
+func TestAReplicaReturnsFromAnotherDataDirectory(t *testing.T) {
+	t.Parallel()
+	w := newTown(t)
+	w.promotedWith("at first", "[]")
+	w.do("n2", agents.Stop)
+	w.initialise("n3")
+	other := w.request("n2", agents.Start)
+	other.Params["data"] = w.request("n3", agents.Start).Params["data"]
+	if r := w.agents["n2"].Run(t.Context(), other); !strings.Contains(r.Reason, "holds a different database") {
+		t.Fatalf("a start with the other directory: %s", r)
+	}
+	w.do("n2", agents.Start)
+	w.ask("n1", "SET synchronous_commit = local; INSERT INTO t VALUES (1)")
+	w.answers("n2", "SELECT i FROM t", "[[1]]")
+}

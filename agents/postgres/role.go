@@ -6,7 +6,8 @@ import (
 )
 
 // makeRole gives a database that has never had a primary in this cluster the role for its replicas, unless it has one.
-// A role that is dropped later stays dropped.
+// A role that is dropped later stays dropped. Data that an operator has chosen may be a backup with an older password,
+// so its role gets the current one.
 func (a *Agent) makeRole(ctx context.Context, op operation, c session) error {
 	if !op.s.makesUser || op.s.replPass == "" {
 		return nil
@@ -15,18 +16,25 @@ func (a *Agent) makeRole(ctx context.Context, op operation, c session) error {
 		return err
 	}
 	row, err := c.row(ctx, 2, "SELECT quote_ident(name), name IN (SELECT rolname FROM pg_roles) FROM (SELECT E"+literal(op.s.replUser)+"::name) AS wanted (name)")
-	if err != nil || row[1] == "t" {
+	if err != nil {
 		return err
+	}
+	statement := "CREATE ROLE " + row[0] + " SUPERUSER LOGIN REPLICATION" // pg_rewind needs a superuser
+	if row[1] == "t" {
+		if a.instance(op).Chosen("") != op.Node {
+			return nil
+		}
+		statement = "ALTER ROLE " + row[0]
 	}
 	// The password stays out of the server's log and statistics. No replica can confirm a commit before it can log in.
 	_, err = c.rows(ctx, "SET log_statement = none; SET log_min_error_statement = panic; SET log_min_duration_statement = -1; "+
 		"SET pg_stat_statements.track_utility = off; SET synchronous_commit = local; SET password_encryption = 'scram-sha-256'")
-	if err == nil { // pg_rewind needs a superuser
-		_, err = c.rows(ctx, "CREATE ROLE "+row[0]+" SUPERUSER LOGIN REPLICATION PASSWORD E"+literal(op.s.replPass))
+	if err == nil {
+		_, err = c.rows(ctx, statement+" PASSWORD E"+literal(op.s.replPass))
 	}
 	if err != nil {
-		return fmt.Errorf("cannot create the role %s: %w", row[0], err)
+		return fmt.Errorf("cannot set up the role %s: %w", row[0], err)
 	}
-	op.log.Info("created replication role", "role", op.s.replUser)
+	op.log.Info("set up the replication role", "role", op.s.replUser)
 	return nil
 }

@@ -79,9 +79,14 @@ func TestPostgresIsRestoredToATime(t *testing.T) {
 		}
 	}
 	has("{1,2,3}")
+	setPassword := func(to string) {
+		c.script(c.promoted("db"), "p="+to+`; echo $p | crm secret set replicator; cd /; runuser -u postgres -- psql -Xc "ALTER ROLE replicator PASSWORD '$p'"`)
+	}
+	setPassword("newer") // than that in the backups
 	c.follow("postgresql.md", "Restoring a backup", "n2", c.promoted("db"), "2027-03-01 14:30:00+01", first,
 		"20270228-020002F", "…F", "/15/", "/…/", "2103443016", "…", "timeline 2", "timeline …")
 	has("{1}")
+	setPassword("secret")
 	fourth := add(4)
 	t.Log(restore(second)) // that time is on an abandoned timeline
 	has("{1,2}")
