@@ -101,11 +101,13 @@ func noTakeover(b *report.Builder, c *policy.Resource, r apitypes.Replication) s
 		}
 	}
 	switch {
-	case r.Primary == "" || db.OfOtherSite(r) || db.Chosen(b.State, c) != "" || len(roles) == 0 || len(b.State.Nodes) < 2:
+	case r.Primary == "" || db.OfOtherSite(r) || db.Chosen(b.State, c) != "" || len(roles) == 0:
 		return ""
 	case roles[r.Primary] == "" && !scored:
 		return fmt.Sprintf("%s has no primary, because the running replicas may be missing commits from %s: %s",
 			c.ID, r.Primary, bringBack(b, c.ID, r.Primary))
+	case len(b.State.Nodes) < 2:
+		return ""
 	case roles[r.Primary] == policy.RolePromoted && !unmanaged[r.Primary] && len(r.Replicas) > 0 && !slices.ContainsFunc(r.Replicas, func(node string) bool { return !unmanaged[node] }):
 		return fmt.Sprintf("no replica of %s may take over from %s until the maintenance of %s has ended", c.ID, r.Primary, strings.Join(r.Replicas, " or "))
 	case roles[r.Primary] != policy.RolePromoted || len(r.Replicas) > 0:

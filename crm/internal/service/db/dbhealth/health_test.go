@@ -58,6 +58,8 @@ func TestAdviceKnowsMaintenanceAndAutomaticStandby(t *testing.T) {
 	if got := noTakeover(b, c, apitypes.Replication{Primary: "n1"}); !strings.Contains(got, "automatic standby ends") {
 		t.Errorf("in automatic standby: %q", got)
 	}
+	delete(b.State.Nodes, "n1") // only one node is left
+	mustSay(t, noTakeover(b, c, apitypes.Replication{Primary: "n1"}), "db has no primary")
 }
 
 func mustSay(t *testing.T, text string, words ...string) {
