@@ -96,5 +96,5 @@ func (s *Service) stillNamed(node string) []string {
 		return nil
 	}
 	return []string{"the configuration still refers to the former node " + node + " in " + strings.Join(objects, ", ") +
-		": unless a new machine will take this name, remove these unused references with 'crm configure edit'"}
+		": unless the name will be reused, remove these references with 'crm configure edit'"}
 }
