@@ -168,7 +168,7 @@ bench: static ## run the Go benchmarks, and compare the policy engine with Pacem
 	$(GO) run ./bench -crm bin/crm $(BENCHFLAGS)
 	$(GO) test -run '^$$' -bench . -benchmem ./policy/... ./crm/state/... ./membership/...
 
-measurements: static bin/etcd ## rewrite the tables of docs/measurements.md; takes 20 minutes; needs root on an idle Debian machine
+measurements: static bin/etcd ## rewrite the tables of docs/measurements.md; takes 15 minutes; needs root on an idle Debian machine
 	@$(INSTALL) e2e
 	$(GO) run ./bench/measurements $(MEASUREFLAGS)
 
