@@ -31,7 +31,6 @@ func (a *Agent) start(ctx context.Context, op operation) error {
 		a.tellEnd(ctx, op)
 	}
 	if last := op.hold.latest.Swap(&op.s); last != nil && last.data != op.s.data { // the agent's findings describe other data
-		op.hold.system.Store(nil)
 		op.hold.view.found()
 	}
 	j := a.begin(op)

@@ -100,9 +100,6 @@ func (a *Agent) obeyOperator(ctx context.Context, op operation, j *job) error {
 	if err == nil {
 		err = a.instance(op).RebuildIfAsked(ctx, j, answers, links...)
 	}
-	if identity(op.s.data) != before {
-		op.hold.system.Store(nil)
-	}
 	if identity(op.s.data) != before || a.instance(op).Chosen("") == op.Node {
 		op.hold.view.found()
 	}
@@ -260,9 +257,10 @@ func (a *Agent) prepare(ctx context.Context, op operation, j *job) error {
 			}
 			empty = true // the copy empties it, once there is a primary
 		}
-		if !empty && op.hold.system.Load() == nil {
-			c, err := op.s.control(ctx)
-			if err != nil {
+		var c control
+		if !empty { // the data may have been exchanged since the last start
+			var err error
+			if c, err = op.s.control(ctx); err != nil {
 				return a.wayOut(ctx, op, err)
 			}
 			op.hold.system.Store(&c.system)
@@ -275,10 +273,6 @@ func (a *Agent) prepare(ctx context.Context, op operation, j *job) error {
 			return nil
 		}
 		if !empty {
-			c, err := op.s.control(ctx)
-			if err != nil {
-				return a.wayOut(ctx, op, err)
-			}
 			if !c.wasPrimary() && !op.hold.view.lost() {
 				return nil // a replica; it shows later whether it can follow
 			}

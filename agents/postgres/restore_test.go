@@ -148,3 +148,27 @@ func TestAReplicaReturnsFromAnotherDataDirectory(t *testing.T) {
 	w.ask("n1", "SET synchronous_commit = local; INSERT INTO t VALUES (1)")
 	w.answers("n2", "SELECT i FROM t", "[[1]]")
 }
+
+// The replica starts before the primary, so only its watch can notice the exchange.
+func TestADatabaseThatWasExchangedWhileStoppedIsRecognized(t *testing.T) {
+	t.Parallel()
+	w := newTown(t)
+	w.promotedWith("at first", "[]")
+	w.do("n2", agents.Stop)
+	w.do("n2", agents.Start) // the agent reads the identifier of the copy
+	w.await("the replica follows again", func(r Record) bool { return len(r.May) == 1 })
+	w.do("n1", agents.Stop)
+	w.do("n2", agents.Stop)
+	w.shell("rm -r n2/data")
+	w.initialise("n2")
+	w.do("n2", agents.Start)
+	w.do("n1", agents.Start)
+	w.do("n1", agents.Promote)
+	w.until("n2 names the cause", func() bool {
+		reason := w.run("n2", agents.Monitor).Reason
+		if strings.Contains(reason, "has writes that") {
+			t.Fatalf("the WAL of different databases was compared: %s", reason)
+		}
+		return strings.Contains(reason, "holds a different database")
+	})
+}
