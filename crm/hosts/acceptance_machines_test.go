@@ -53,7 +53,8 @@ func TestACopiedStateDoesNotStart(t *testing.T) {
 	alongside(t)
 	c := newCluster(t, 3)
 	before := c.await("all is quiet", 20*time.Second, c.settled)
-	mustExec(t, c.lab, "n2", "tar", "-czf", "/root/state.tar.gz", "--exclude=reserve", "-C", "/var/lib/holdfast", "identity", "membership")
+	// tar exits with status 1 if the running daemon appends to its log meanwhile.
+	c.script("n2", "tar -czf /root/state.tar.gz --exclude=reserve -C /var/lib/holdfast identity membership || [ $? = 1 ]")
 	archive, err := c.lab.Read("n2", "/root/state.tar.gz")
 	if err := errors.Join(err, c.lab.Install("n3", hosts.File{Path: "/root/state.tar.gz", Data: archive})); err != nil {
 		t.Fatal(err)

@@ -39,7 +39,8 @@ func readTranscript(text string) (list []typed) {
 
 func (l typed) matches(out string) bool {
 	plain := func(text string) string { return strings.TrimSpace(manyBlanks.ReplaceAllString(text, " ")) }
-	pattern := anyLines.ReplaceAllString(regexp.QuoteMeta(plain(l.prints)), `(?s:.*)`)
+	prints := strings.ReplaceAll(plain(l.prints), " ok …", " ok…") // an operation that took less than 1 ms has no duration
+	pattern := anyLines.ReplaceAllString(regexp.QuoteMeta(prints), `(?s:.*)`)
 	return regexp.MustCompile("^" + strings.ReplaceAll(pattern, "…", ".*") + "$").MatchString(plain(out))
 }
 
