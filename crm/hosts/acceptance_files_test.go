@@ -69,7 +69,9 @@ func TestPostgresIsSetUpOnOneNode(t *testing.T) {
 	}
 
 	// The password is nowhere but in its own files, and in the one by which the replicas log in.
-	holders := mustExec(t, c.lab, "n1", "sh", "-c", `grep -rlF -f /var/lib/holdfast/secrets/replicator /var/lib/holdfast /var/log /etc/postgresql /var/lib/postgresql`)
+	// The server's temporary files may vanish during the search, so its exit status is ignored. It must find the secret itself.
+	holders := c.script("n1", `grep -srlF -f /var/lib/holdfast/secrets/replicator /var/lib/holdfast /var/log /etc/postgresql /var/lib/postgresql >/run/holders || true
+		grep -q secrets/replicator /run/holders; cat /run/holders`)
 	if rest := regexp.MustCompile(`(?m)^/var/lib/holdfast/(secrets|carried)/.*\n?`).ReplaceAllString(holders, ""); rest != "" {
 		t.Errorf("the password is in:\n%s", rest)
 	}
