@@ -63,7 +63,7 @@ func (a *Agent) promote(ctx context.Context, op operation) error {
 		return err
 	}
 	if rec.Primary == "" {
-		if err := errors.Join(c.makeAccount(ctx, op.s, a.instance(op).Chosen("") == op.Node), c.anchorPosition(ctx)); err != nil {
+		if err := errors.Join(c.makeAccount(ctx, op.s, a.instance(op).IsChosen()), c.anchorPosition(ctx)); err != nil {
 			return err
 		}
 	}

@@ -100,7 +100,7 @@ func (a *Agent) obeyOperator(ctx context.Context, op operation, j *job) error {
 	if err == nil {
 		err = a.instance(op).RebuildIfAsked(ctx, j, answers, links...)
 	}
-	if identity(op.s.data) != before || a.instance(op).Chosen("") == op.Node {
+	if identity(op.s.data) != before || a.instance(op).IsChosen() {
 		op.hold.view.found()
 	}
 	return err

@@ -21,7 +21,7 @@ func (a *Agent) makeRole(ctx context.Context, op operation, c session) error {
 	}
 	statement := "CREATE ROLE " + row[0] + " SUPERUSER LOGIN REPLICATION" // pg_rewind needs a superuser
 	if row[1] == "t" {
-		if a.instance(op).Chosen("") != op.Node {
+		if !a.instance(op).IsChosen() {
 			return nil
 		}
 		statement = "ALTER ROLE " + row[0]

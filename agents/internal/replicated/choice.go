@@ -33,6 +33,9 @@ func (i Instance) choice() datagate.Choice {
 // Chosen returns the node that must be promoted while there is no record, or "". first is the parameter of that name.
 func (i Instance) Chosen(first string) string { return cmp.Or(i.choice().Node, first) }
 
+// IsChosen reports whether an operator has chosen this node's data for the primary.
+func (i Instance) IsChosen() bool { return i.choice().Node == i.Node }
+
 // endChoice removes an order after the chosen node has written its record.
 func endChoice(ctx context.Context, c Cluster, resource string) error {
 	if choice, _ := datagate.Decode[datagate.Choice](c.Attribute("", resource+datagate.ChoiceSuffix)); !choice.Taken {
