@@ -106,6 +106,12 @@ func (drbdHost) Sync(ctx context.Context, volume string) drbd.Sync {
 	return drbd.ParseSync(drbdEvents(ctx), volume)
 }
 
+func (h drbdHost) Waiting(volume, peer string) bool {
+	st := h.machine.State()
+	promoted, runs := st.Instances(h.resource(volume).ID)[peer]
+	return runs && !promoted && drbd.ReplicaOf(st.Nodes[peer].Attributes, volume).Disk == drbd.UpToDate && drbd.FenceOf(st.Attributes, volume) == nil
+}
+
 func (h drbdHost) Drbdadm(ctx context.Context, command, volume string) (string, error) {
 	ctx, cancel := context.WithTimeout(ctx, time.Minute)
 	defer cancel()

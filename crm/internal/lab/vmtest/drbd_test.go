@@ -44,6 +44,17 @@ var drbdRestores = []struct {
 		l.crash("kill", secondary, primary)
 		return secondary
 	}},
+	{"the disk of a crashed primary is restored before a failover", func(l storageLab, primary, _ string, write func()) string {
+		l.shell(primary, "dd if=/dev/local of=/run/copy bs=1M count=31 iflag=direct")
+		write()
+		l.must("fencing refuses", primary)
+		l.shell(primary, "drbdadm suspend-io mirror; dd if=/run/copy of=/dev/local bs=1M oflag=direct")
+		l.must("kill", primary)
+		l.must("boot", primary)
+		l.settle()
+		l.must("fencing works")
+		return primary
+	}},
 }
 
 func TestStorageDRBD(t *testing.T) {

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"regexp"
 	"strings"
 	"time"
 )
@@ -31,6 +32,37 @@ func (g *Guard) noteStart(ctx context.Context, r *Record, volume string) {
 		r.Copies[volume] = c
 	}
 	delete(g.comparisons, volume)
+}
+
+// markInconsistent clears two flags in the metadata. Unlike 'invalidate', it does not cause a copy of all data.
+const markInconsistent = "-- --force ::::0:0 set-gi"
+
+// asynchronous matches the replication protocols that acknowledge a write before the peer has stored it.
+var asynchronous = regexp.MustCompile(`\bprotocol\s+[AB];`)
+
+// yieldToPeer handles a crashed primary that returns before its peer is promoted. DRBD would copy the recently written
+// areas from the unverified disk to the peer, although the peer has every acknowledged write. The mark reverses the direction.
+func (g *Guard) yieldToPeer(ctx context.Context, r *Record, volume string) error {
+	if !r.Copies[volume].Unverified || g.host.Running(ctx, volume) {
+		return nil
+	}
+	peers, err := g.host.Peers(ctx, r.Seen)
+	waiting := false
+	for peer, theirs := range peers {
+		c := theirs.Copies[volume]
+		waiting = waiting || !c.Unverified && !c.Restored && g.host.Waiting(volume, peer)
+	}
+	if !waiting {
+		return err
+	}
+	config, err1 := g.host.Drbdadm(ctx, "dump", volume)
+	identifiers, err2 := g.host.Drbdadm(ctx, "get-gi", volume)
+	d := parseDisk(identifiers, "")
+	if err := errors.Join(err1, err2); err != nil || !d.wasPrimary || d.ownWrites || asynchronous.MatchString(config) {
+		return err
+	}
+	g.host.Log(volume, fmt.Sprintf("%s crashed as the primary: DRBD copies the recently written areas from its peer", g.node))
+	return g.drbdadm(ctx, volume, "apply-al", markInconsistent)
 }
 
 // Compare advances the comparison of each unverified disk with its peer.

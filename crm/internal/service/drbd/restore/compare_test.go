@@ -15,6 +15,7 @@ func (m *machine) Sync(context.Context, string) drbd.Sync {
 // crash restarts the node with a disk that contains the text.
 func (m *machine) crash(text string) {
 	m.put("disk", text)
+	m.crashed = m.role == "Primary"
 	m.boot()
 	m.try(agents.Start)
 }
@@ -95,6 +96,30 @@ func TestComparisonAfterACrash(t *testing.T) {
 			p, s := pair(t)
 			p.config, s.config = "verify-alg crc32c;", "verify-alg crc32c;"
 			story(p, s)
+		})
+	}
+}
+
+func TestCrashedPrimaryYieldsToItsPeer(t *testing.T) {
+	for name, c := range map[string]struct {
+		before func(primary, secondary *machine)
+		yields bool
+	}{
+		"the peer is waiting":         {func(_, _ *machine) {}, true},
+		"the peer was promoted":       {func(_, s *machine) { s.role = "Primary" }, false},
+		"the peer has crashed too":    {func(_, s *machine) { s.crash("first") }, false},
+		"the peer is off":             {func(_, s *machine) { s.off = true }, false},
+		"the node was a secondary":    {func(p, _ *machine) { p.role = "Secondary" }, false},
+		"the node has written alone":  {func(p, _ *machine) { p.bitmap = "00A2" }, false},
+		"replication is asynchronous": {func(p, _ *machine) { p.config += "protocol         A;" }, false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			p, s := pair(t)
+			p.config, s.config = "verify-alg crc32c;", "verify-alg crc32c;"
+			c.before(p, s)
+			if p.crash("old"); p.inconsistent != c.yields || s.inconsistent || p.role == "" {
+				t.Errorf("inconsistent: %v and %v; role: %q", p.inconsistent, s.inconsistent, p.role)
+			}
 		})
 	}
 }

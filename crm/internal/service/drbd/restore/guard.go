@@ -35,6 +35,8 @@ type Host interface {
 	// Running reports whether DRBD has the volume's disk attached.
 	Running(ctx context.Context, volume string) bool
 	Sync(ctx context.Context, volume string) drbd.Sync
+	// Waiting reports whether a peer runs the volume as a secondary whose disk is up to date and may be promoted.
+	Waiting(volume, peer string) bool
 	Drbdadm(ctx context.Context, command, volume string) (string, error)
 	// Peers returns the records of the other members that run a volume or are listed in seen.
 	Peers(ctx context.Context, seen map[string]uint64) (map[string]Record, error)
@@ -208,6 +210,9 @@ func (g guarded) Run(ctx context.Context, req agents.Request) agents.Result {
 	if req.Action == agents.Start {
 		if err := g.awaitSettled(ctx, volume, req.Timeout/8); err != nil {
 			return agents.Result{Status: agents.Done, Code: agents.ErrGeneric, Reason: err.Error()}
+		}
+		if err := g.update(func(r *Record) error { return g.yieldToPeer(ctx, r, volume) }); err != nil {
+			g.host.Log(volume, fmt.Sprintf("cannot make the disk on %s the target of the synchronization after its crash: %v", g.node, err))
 		}
 		req.Timeout -= time.Since(began)
 	}

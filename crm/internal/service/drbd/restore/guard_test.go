@@ -19,7 +19,7 @@ type machine struct {
 	guard                         *Guard
 	off, inconsistent, leftAlone  bool
 	config, generation            string
-	verifying, differs            bool
+	verifying, differs, crashed   bool // crashed: as the primary
 	dumpErr                       error
 }
 
@@ -39,6 +39,7 @@ func pair(t *testing.T) (primary, secondary *machine) {
 func (m *machine) Volumes() []string                             { return []string{"v"} }
 func (m *machine) LeftAlone(string) bool                         { return m.leftAlone }
 func (m *machine) Running(context.Context, string) bool          { return m.role != "" }
+func (m *machine) Waiting(_, _ string) bool                      { return m.peer.role == "Secondary" }
 func (m *machine) Hold(_ context.Context, _ string, peer string) { m.held = peer }
 func (m *machine) Log(_, text string)                            { m.T.Log(text) }
 
@@ -53,14 +54,14 @@ func (m *machine) Drbdadm(_ context.Context, command, _ string) (string, error) 
 	if command == "dump" && m.dumpErr != nil {
 		return "", m.dumpErr
 	}
-	m.inconsistent = m.inconsistent || command == "invalidate"
+	m.inconsistent = m.inconsistent || command == "invalidate" || command == markInconsistent
 	m.verifying = m.verifying || command == "-- --start=0 verify"
 	if command == "connect" && m.differs && m.peer.role == "Primary" {
 		m.put("disk", m.peer.get("disk"))
 		m.differs = false
 	}
 	return map[string]string{
-		"get-gi": fmt.Sprintf("A1%s:%s:B0:C0:%d:1:0:0:0:0:0\n", m.generation, m.bitmap, map[bool]int{false: 1}[m.inconsistent]),
+		"get-gi": fmt.Sprintf("A1%s:%s:B0:C0:%d:1:%d:0:0:0:0\n", m.generation, m.bitmap, map[bool]int{false: 1}[m.inconsistent], map[bool]int{true: 1}[m.crashed]),
 		"role":   m.role, "dump": m.config, "sh-ll-dev": filepath.Join(m.dir, "disk"),
 	}[command], nil
 }

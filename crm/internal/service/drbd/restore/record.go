@@ -6,7 +6,8 @@
 //
 //   - While DRBD writes, each node raises a counter on its system disk, and its peer remembers the highest value.
 //   - When a volume stops, its node takes a fingerprint of the backing disk, which must match at the next start.
-//   - After a crash there is no fingerprint, and the counter misses the last writes. DRBD then compares all data.
+//   - After a crash there is no fingerprint, and the counter misses the last writes. DRBD then compares all data,
+//     and a crashed primary first takes the recently written areas from a peer that has stayed up.
 //
 // Whether the restored disk may be overwritten is then read from DRBD's metadata on that disk.
 package restore
@@ -63,17 +64,19 @@ func (r *Record) learn(self, peer string, theirs Record, volumes []string) {
 type disk struct {
 	inconsistent bool
 	ownWrites    bool // it is the primary, or was written while it was disconnected
+	wasPrimary   bool // it was the primary when its metadata was last written
 }
 
 // parseDisk reads the output of 'drbdadm get-gi' and 'drbdadm role'. The first has a line CURRENT:BITMAP:HISTORY:HISTORY:
-// CONSISTENT:… for each device. The lowest bit of an identifier is a flag.
+// CONSISTENT:UP-TO-DATE:PRIMARY:… for each device. The lowest bit of an identifier is a flag.
 func parseDisk(identifiers, role string) disk {
 	d := disk{ownWrites: strings.HasPrefix(role, "Primary")}
 	for line := range strings.Lines(identifiers) {
-		if fields := strings.Split(strings.TrimSpace(line), ":"); len(fields) > 5 {
+		if fields := strings.Split(strings.TrimSpace(line), ":"); len(fields) > 6 {
 			bitmap := strings.TrimLeft(fields[1], "0")
 			d.ownWrites = d.ownWrites || bitmap != "" && bitmap != "1"
 			d.inconsistent = d.inconsistent || fields[4] == "0"
+			d.wasPrimary = d.wasPrimary || fields[6] == "1"
 		}
 	}
 	return d
