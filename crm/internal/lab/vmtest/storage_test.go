@@ -134,10 +134,20 @@ func (l storageLab) settle() (active, passive string) {
 		active = l.active(s)
 		return active != "" && s.Cluster.Quorum && len(s.Fencing)+len(s.Pending)+len(s.Next) == 0 &&
 			!slices.ContainsFunc(s.Nodes, func(n api.Node) bool { return !n.Online || !n.Voter || n.Standby }) &&
-			l.status("n2").Index == s.Index // a node that has just booted reports an old state
+			isCurrent(s, l.status("n2"))
 	})
 	l.awaitWrites(active)
 	return active, pair[1-slices.Index(pair, active)]
+}
+
+// isCurrent compares the status of both nodes. After a quick reboot, both can still describe the node's previous boot.
+func isCurrent(s, peer *api.Status) bool {
+	for _, m := range slices.Concat(s.Cluster.Members, peer.Cluster.Members) {
+		if slices.ContainsFunc(s.Nodes, func(n api.Node) bool { return n.Name == m.Name && n.Boot != m.Boot }) {
+			return false
+		}
+	}
+	return peer.Index == s.Index
 }
 
 // crash makes a node fail. It stays off until the survivor serves, since a quick return would hide a dependency on it.
