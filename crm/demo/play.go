@@ -70,8 +70,17 @@ func (p *play) awaitService(ctx context.Context) (string, error) {
 	}
 	node := servedBy(answer)
 	p.tale.tellAt(answer.At, event{Event: "serving", Node: node, Text: fmt.Sprintf("serves: http://%v answers", p.service())})
-	// The fence device must be up as well: nothing is worth showing without it.
-	return node, p.await(ctx, nodes[0], func(s *api.Status) bool { return running(s, "power") != "" && running(s, "web") == node })
+	for _, name := range nodes {
+		if err := p.await(ctx, name, func(s *api.Status) bool { return readyForFailover(s, node) }); err != nil {
+			return "", err
+		}
+	}
+	return node, nil
+}
+
+// readyForFailover reports whether the cluster can lose any node. A new member receives its vote shortly after it joins.
+func readyForFailover(s *api.Status, active string) bool {
+	return s.Cluster.Voters == len(nodes) && len(s.Pending) == 0 && running(s, "power") != "" && running(s, "web") == active
 }
 
 // servedBy reads the node's name from a page of [Serve].
