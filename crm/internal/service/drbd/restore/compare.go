@@ -58,7 +58,7 @@ func (g *Guard) yieldToPeer(ctx context.Context, r *Record, volume string) error
 	config, err1 := g.host.Drbdadm(ctx, "dump", volume)
 	identifiers, err2 := g.host.Drbdadm(ctx, "get-gi", volume)
 	d := parseDisk(identifiers, "")
-	if err := errors.Join(err1, err2); err != nil || !d.wasPrimary || d.ownWrites || asynchronous.MatchString(config) {
+	if err := errors.Join(err1, err2); err != nil || !d.wasPrimary || d.ownWrites || d.inconsistent || asynchronous.MatchString(config) {
 		return err
 	}
 	g.host.Log(volume, fmt.Sprintf("%s crashed as the primary: DRBD copies the recently written areas from its peer", g.node))

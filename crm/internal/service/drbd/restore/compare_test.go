@@ -2,6 +2,7 @@ package restore
 
 import (
 	"context"
+	"errors"
 	"testing"
 
 	"github.com/holdfast-ha/holdfast/agents"
@@ -121,5 +122,14 @@ func TestCrashedPrimaryYieldsToItsPeer(t *testing.T) {
 				t.Errorf("inconsistent: %v and %v; role: %q", p.inconsistent, s.inconsistent, p.role)
 			}
 		})
+	}
+}
+
+func TestCrashedPrimaryDoesNotStartWithoutTheMark(t *testing.T) {
+	p, s := pair(t)
+	p.config, s.config = "verify-alg crc32c;", "verify-alg crc32c;"
+	p.markErr = errors.New("device is busy")
+	if p.crash("old"); p.role != "" {
+		t.Errorf("the volume started as %s", p.role)
 	}
 }

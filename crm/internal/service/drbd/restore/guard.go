@@ -211,9 +211,6 @@ func (g guarded) Run(ctx context.Context, req agents.Request) agents.Result {
 		if err := g.awaitSettled(ctx, volume, req.Timeout/8); err != nil {
 			return agents.Result{Status: agents.Done, Code: agents.ErrGeneric, Reason: err.Error()}
 		}
-		if err := g.update(func(r *Record) error { return g.yieldToPeer(ctx, r, volume) }); err != nil {
-			g.host.Log(volume, fmt.Sprintf("cannot make the disk on %s the target of the synchronization after its crash: %v", g.node, err))
-		}
 		req.Timeout -= time.Since(began)
 	}
 	result := g.Agent.Run(ctx, req)
@@ -230,7 +227,10 @@ func (g *Guard) awaitSettled(ctx context.Context, volume string, limit time.Dura
 	for deadline := time.Now().Add(limit); ; {
 		err := g.update(func(r *Record) error { g.inspect(ctx, r, volume); return nil })
 		unsettled, failed := g.Round(ctx, false)
-		if err = errors.Join(err, failed, unsettled[volume]); err == nil || time.Now().After(deadline) {
+		if err = errors.Join(err, failed, unsettled[volume]); err == nil {
+			err = g.update(func(r *Record) error { return g.yieldToPeer(ctx, r, volume) })
+		}
+		if err == nil || time.Now().After(deadline) {
 			return err
 		}
 		if sleep.For(ctx, Interval) != nil {

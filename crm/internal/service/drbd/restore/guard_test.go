@@ -20,7 +20,7 @@ type machine struct {
 	off, inconsistent, leftAlone  bool
 	config, generation            string
 	verifying, differs, crashed   bool // crashed: as the primary
-	dumpErr                       error
+	dumpErr, markErr              error
 }
 
 func pair(t *testing.T) (primary, secondary *machine) {
@@ -53,6 +53,9 @@ func (m *machine) Peers(context.Context, map[string]uint64) (map[string]Record, 
 func (m *machine) Drbdadm(_ context.Context, command, _ string) (string, error) {
 	if command == "dump" && m.dumpErr != nil {
 		return "", m.dumpErr
+	}
+	if command == markInconsistent && m.markErr != nil {
+		return "", m.markErr
 	}
 	m.inconsistent = m.inconsistent || command == "invalidate" || command == markInconsistent
 	m.verifying = m.verifying || command == "-- --start=0 verify"
