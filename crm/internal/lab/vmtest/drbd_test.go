@@ -1,9 +1,20 @@
 package vmtest
 
 import (
+	"encoding/json"
 	"strings"
 	"testing"
+
+	"github.com/holdfast-ha/holdfast/crm/internal/service/drbd/restore"
 )
+
+// drbdRecord reads the record that a node has stored.
+func (l storageLab) drbdRecord(node string) (r restore.Record) {
+	if err := json.Unmarshal([]byte(l.shell(node, "cat /var/lib/holdfast/drbd.json")), &r); err != nil {
+		l.Fatal(err)
+	}
+	return r
+}
 
 // drbdRestores set a disk back to the time before a write, and return its node.
 var drbdRestores = []struct {
@@ -24,7 +35,10 @@ var drbdRestores = []struct {
 	}},
 	{"the primary is reverted while both nodes are off", func(l storageLab, primary, secondary string, write func()) string {
 		l.must("snapshot", primary)
+		count := l.drbdRecord(primary).Count
 		write()
+		// When both nodes crash, only the counter shows which disk is older.
+		l.await("the secondary knows a later count", func() bool { return l.drbdRecord(secondary).Seen[primary] > count })
 		l.must("kill n1 n2")
 		booting := l.start("boot", secondary)
 		l.revert(primary)
@@ -86,11 +100,11 @@ func TestStorageDRBD(t *testing.T) {
 		l.await("quorum is back", func() bool { return l.status(primary).Cluster.Quorum })
 		l.shell(primary, "crm -y maintenance off")
 	})
-	for _, restore := range drbdRestores {
-		l.step(restore.name, func(l storageLab) {
+	for _, c := range drbdRestores {
+		l.step(c.name, func(l storageLab) {
 			primary, secondary := l.settle()
 			var sums string
-			restored := restore.do(l, primary, secondary, func() {
+			restored := c.do(l, primary, secondary, func() {
 				l.shell(primary, "cd /srv/mirror; f=$(mktemp -p .); head -c 1M /dev/urandom >$f; md5sum $f >>sums; sync")
 				sums = l.must("exec " + primary + " cat /srv/mirror/sums")
 			})

@@ -9,6 +9,9 @@
 //   - After a crash there is no fingerprint, and the counter misses the last writes. DRBD then compares all data,
 //     and a crashed primary first takes the recently written areas from a peer that has stayed up.
 //
+// If both nodes crash before the counter has risen, the disks differ as they do after interrupted writes, and nothing
+// shows which is newer. Only a counter in DRBD's own write path could close this gap.
+//
 // Whether the restored disk may be overwritten is then read from DRBD's metadata on that disk.
 package restore
 
