@@ -5,7 +5,7 @@ import (
 	"strings"
 	"sync"
 
-	"github.com/apparentlymart/go-textseg/v15/textseg"
+	"github.com/apparentlymart/go-textseg/v17/textseg"
 	"github.com/mattn/go-runewidth"
 )
 

@@ -84,12 +84,12 @@ func fillLists(v reflect.Value, mapFields map[string]bool) {
 	}
 }
 
-// escapeUnprintable escapes what package json leaves as it is: control characters beyond ASCII, and marks
-// that reverse the direction of writing.
+// escapeUnprintable escapes what package json leaves as it is: control characters beyond ASCII, marks
+// that reverse the direction of writing, and the replacement for invalid UTF-8.
 func escapeUnprintable(text []byte) []byte {
 	var out []byte
 	for {
-		i := bytes.IndexFunc(text, func(r rune) bool { return r > '~' && !unicode.IsPrint(r) })
+		i := bytes.IndexFunc(text, func(r rune) bool { return r > '~' && !unicode.IsPrint(r) || r == utf8.RuneError })
 		if i < 0 {
 			return append(out, text...)
 		}

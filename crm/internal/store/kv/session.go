@@ -41,13 +41,10 @@ type Expiry struct {
 }
 
 // Session returns a session, or nil.
-func (s *Store) Session(id int64) *Session {
-	session, _ := s.sessions.Get(&Session{ID: id})
-	return session
-}
+func (s *Store) Session(id int64) *Session { return s.sessions.Get(&Session{ID: id}) }
 
 // Sessions yields all of them, by id.
-func (s *Store) Sessions() func(yield func(*Session) bool) { return s.sessions.Scan }
+func (s *Store) Sessions() func(yield func(*Session) bool) { return s.sessions.All() }
 
 // SessionCount is their number.
 func (s *Store) SessionCount() int { return s.sessions.Len() }
@@ -57,12 +54,12 @@ func (s *Store) Leased() int { return s.attached.Len() }
 
 // Attached lists the keys of a session in their order.
 func (s *Store) Attached(id int64) (keys []*Key) {
-	s.attached.Ascend(&Key{Lease: id}, func(k *Key) bool {
-		if k.Lease == id {
-			keys = append(keys, k)
+	for k := range s.attached.Ascend(&Key{Lease: id}) {
+		if k.Lease != id {
+			break
 		}
-		return k.Lease == id
-	})
+		keys = append(keys, k)
+	}
 	return keys
 }
 

@@ -182,7 +182,7 @@ func (r *recordReader) key() *Key {
 	if b := r.bytes(); r.err == nil {
 		r.err = proto.Unmarshal(b, k)
 	}
-	if old, ok := r.replaced.keys.Get(k); ok && old.ModRevision == k.ModRevision && proto.Equal(old, k) {
+	if old, ok := r.replaced.keys.Lookup(k); ok && old.ModRevision == k.ModRevision && proto.Equal(old, k) {
 		return old
 	}
 	return k

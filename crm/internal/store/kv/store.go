@@ -2,9 +2,10 @@ package kv
 
 import (
 	"bytes"
+	"cmp"
 	"slices"
 
-	"github.com/tidwall/btree"
+	"github.com/tidwall/btree/v2"
 	"go.etcd.io/etcd/api/v3/mvccpb"
 
 	"github.com/holdfast-ha/holdfast/crm/internal/store/auth"
@@ -22,9 +23,9 @@ type Store struct {
 	Tree  *znode.Tree
 	Steps []znode.Step // by which the tree has come from that of the store before
 
-	keys     *btree.BTreeG[*Key]
-	attached *btree.BTreeG[*Key] // those with a session, by session and key
-	sessions *btree.BTreeG[*Session]
+	keys     *btree.Table[*Key]
+	attached *btree.Table[*Key] // those with a session, by session and key
+	sessions *btree.Table[*Session]
 	past     changes // oldest first; a store shares the array with its successor
 	dropped  int64   // bytes that this array still holds before its start
 	loading  loading
@@ -57,32 +58,30 @@ type head struct {
 
 // New is the store of a cluster in which no application has written.
 func New() *Store {
-	options := btree.Options{Degree: 16, NoLocks: true}
 	return &Store{
 		head:     head{Revision: 1, Compacted: -1},
 		Tree:     znode.New(),
-		keys:     btree.NewBTreeGOptions(func(a, b *Key) bool { return bytes.Compare(a.Key, b.Key) < 0 }, options),
-		sessions: btree.NewBTreeGOptions(func(a, b *Session) bool { return a.ID < b.ID }, options),
-		attached: btree.NewBTreeGOptions(func(a, b *Key) bool {
-			return a.Lease < b.Lease || a.Lease == b.Lease && bytes.Compare(a.Key, b.Key) < 0
-		}, options),
-		spaces: &settings.Coordination{},
+		keys:     btree.NewTableOptions(btree.TableOptions[*Key]{Compare: byKey}),
+		sessions: btree.NewTableOptions(btree.TableOptions[*Session]{Compare: byID}),
+		attached: btree.NewTableOptions(btree.TableOptions[*Key]{Compare: byLease}),
+		spaces:   &settings.Coordination{},
 	}
 }
+
+func byKey(a, b *Key) int    { return bytes.Compare(a.Key, b.Key) }
+func byLease(a, b *Key) int  { return cmp.Or(cmp.Compare(a.Lease, b.Lease), byKey(a, b)) }
+func byID(a, b *Session) int { return cmp.Compare(a.ID, b.ID) }
 
 // successor is a copy that may be changed until it is handed out.
 func (s *Store) successor() *Store {
 	next := *s
-	next.keys, next.attached, next.sessions, next.within = s.keys.Copy(), s.attached.Copy(), s.sessions.Copy(), slices.Clone(s.within)
+	next.keys, next.attached, next.sessions, next.within = s.keys.Clone(), s.attached.Clone(), s.sessions.Clone(), slices.Clone(s.within)
 	next.Steps, next.ownsLeases = nil, false
 	return &next
 }
 
 // Get returns a key, or nil.
-func (s *Store) Get(key []byte) *Key {
-	k, _ := s.keys.Get(&Key{Key: key})
-	return k
-}
+func (s *Store) Get(key []byte) *Key { return s.keys.Get(&Key{Key: key}) }
 
 // Len is the number of keys.
 func (s *Store) Len() int { return s.keys.Len() }
@@ -90,7 +89,7 @@ func (s *Store) Len() int { return s.keys.Len() }
 // Keys yields the keys of a span in their order.
 func (s *Store) Keys(span Span) func(yield func(*Key) bool) {
 	return func(yield func(*Key) bool) {
-		s.keys.Ascend(&Key{Key: span.Key}, func(k *Key) bool { return span.Has(k.Key) && yield(k) })
+		s.keys.Ascend(&Key{Key: span.Key})(func(k *Key) bool { return span.Has(k.Key) && yield(k) })
 	}
 }
 

@@ -1,6 +1,7 @@
 package znode
 
 import (
+	"cmp"
 	"strings"
 
 	"github.com/holdfast-ha/holdfast/crm/internal/store/zkwire"
@@ -75,7 +76,6 @@ func (n *Node) Size() int64 {
 func (n *Node) spent() bool { return n.Container && n.Created != 0 && n.children == 0 }
 
 // byParent keeps the children of a znode together, and behind it.
-func byParent(a, b *Node) bool {
-	order := strings.Compare(a.Path[:a.slash], b.Path[:b.slash])
-	return order < 0 || order == 0 && a.Name() < b.Name()
+func byParent(a, b *Node) int {
+	return cmp.Or(strings.Compare(a.Path[:a.slash], b.Path[:b.slash]), strings.Compare(a.Name(), b.Name()))
 }

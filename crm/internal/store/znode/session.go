@@ -44,13 +44,10 @@ func (s *Session) Code(c *zkwire.Coder) {
 }
 
 // Session returns a session, or nil.
-func (t *Tree) Session(id int64) *Session {
-	s, _ := t.sessions.Get(&Session{ID: id})
-	return s
-}
+func (t *Tree) Session(id int64) *Session { return t.sessions.Get(&Session{ID: id}) }
 
 // Sessions yields all of them, by id.
-func (t *Tree) Sessions() iter.Seq[*Session] { return t.sessions.Scan }
+func (t *Tree) Sessions() iter.Seq[*Session] { return t.sessions.All() }
 
 // SessionCount is their number.
 func (t *Tree) SessionCount() int { return t.sessions.Len() }

@@ -1,11 +1,12 @@
 package znode
 
 import (
+	"cmp"
 	"iter"
 	"slices"
 	"strings"
 
-	"github.com/tidwall/btree"
+	"github.com/tidwall/btree/v2"
 )
 
 // Tree is the znodes and sessions after some operation.
@@ -14,9 +15,9 @@ type Tree struct {
 	stamps int64 // connects and keepalives so far
 	bytes  int64
 
-	nodes    *btree.BTreeG[*Node]
-	owned    *btree.BTreeG[owned]
-	sessions *btree.BTreeG[*Session]
+	nodes    *btree.Table[*Node]
+	owned    *btree.Table[owned]
+	sessions *btree.Table[*Session]
 }
 
 // owned finds the ephemeral znodes of a session. The spent containers are those of the owner 0.
@@ -25,13 +26,17 @@ type owned struct {
 	path  string
 }
 
+func byOwner(a, b owned) int {
+	return cmp.Or(cmp.Compare(a.owner, b.owner), strings.Compare(a.path, b.path))
+}
+func byID(a, b *Session) int { return cmp.Compare(a.ID, b.ID) }
+
 // New has only the znodes that every ZooKeeper has. They count for no quota.
 func New() *Tree {
-	options := btree.Options{Degree: 16, NoLocks: true}
 	t := &Tree{
-		nodes:    btree.NewBTreeGOptions(byParent, options),
-		owned:    btree.NewBTreeGOptions(func(a, b owned) bool { return a.owner < b.owner || a.owner == b.owner && a.path < b.path }, options),
-		sessions: btree.NewBTreeGOptions(func(a, b *Session) bool { return a.ID < b.ID }, options),
+		nodes:    btree.NewTableOptions(btree.TableOptions[*Node]{Compare: byParent}),
+		owned:    btree.NewTableOptions(btree.TableOptions[owned]{Compare: byOwner}),
+		sessions: btree.NewTableOptions(btree.TableOptions[*Session]{Compare: byID}),
 	}
 	t.put(Node{Path: Root, Data: []byte{}, ACL: openACL})
 	for _, path := range builtIn[1:] {
@@ -44,7 +49,7 @@ func New() *Tree {
 // successor is a copy that may be changed until it is handed out.
 func (t *Tree) successor() *Tree {
 	next := *t
-	next.nodes, next.owned, next.sessions = t.nodes.Copy(), t.owned.Copy(), t.sessions.Copy()
+	next.nodes, next.owned, next.sessions = t.nodes.Clone(), t.owned.Clone(), t.sessions.Clone()
 	return &next
 }
 
@@ -61,18 +66,17 @@ func (t *Tree) Get(path string) *Node {
 	} else if path[0] != '/' {
 		return nil
 	}
-	n, _ := t.nodes.Get(&Node{Path: path, slash: int32(strings.LastIndexByte(path, '/'))})
-	return n
+	return t.nodes.Get(&Node{Path: path, slash: int32(strings.LastIndexByte(path, '/'))})
 }
 
 // All yields every znode, each after its parent.
-func (t *Tree) All() iter.Seq[*Node] { return t.nodes.Scan }
+func (t *Tree) All() iter.Seq[*Node] { return t.nodes.All() }
 
 // Children yields those of a znode by name, from a name on.
 func (t *Tree) Children(n *Node, from string) iter.Seq[*Node] {
 	parent := strings.TrimSuffix(n.Path, "/")
 	return func(yield func(*Node) bool) {
-		t.nodes.Ascend(&Node{Path: parent + "/" + from, slash: int32(len(parent))}, func(child *Node) bool {
+		t.nodes.Ascend(&Node{Path: parent + "/" + from, slash: int32(len(parent))})(func(child *Node) bool {
 			return child.Path[:child.slash] == parent && (child.Path == Root || yield(child))
 		})
 	}
@@ -87,7 +91,7 @@ func (t *Tree) Below(n *Node) iter.Seq[*Node] {
 				return
 			}
 		}
-		t.nodes.Ascend(&Node{Path: prefix + "/", slash: int32(len(prefix))}, func(deeper *Node) bool {
+		t.nodes.Ascend(&Node{Path: prefix + "/", slash: int32(len(prefix))})(func(deeper *Node) bool {
 			return strings.HasPrefix(deeper.Path[:deeper.slash], prefix) && yield(deeper)
 		})
 	}
@@ -95,12 +99,12 @@ func (t *Tree) Below(n *Node) iter.Seq[*Node] {
 
 // Ephemerals lists the paths of a session's znodes.
 func (t *Tree) Ephemerals(session int64) (paths []string) {
-	t.owned.Ascend(owned{owner: session}, func(o owned) bool {
-		if o.owner == session {
-			paths = append(paths, o.path)
+	for o := range t.owned.Ascend(owned{owner: session}) {
+		if o.owner != session {
+			break
 		}
-		return o.owner == session
-	})
+		paths = append(paths, o.path)
+	}
 	return paths
 }
 
@@ -109,7 +113,7 @@ func (t *Tree) EphemeralCount() int { return t.owned.Len() - len(t.Ephemerals(0)
 
 // HasSpent says whether a [Sweep] would find a container to delete.
 func (t *Tree) HasSpent() bool {
-	first, found := t.owned.Min() // ids of sessions are positive
+	first, found := t.owned.Front() // ids of sessions are positive
 	return found && first.owner == 0
 }
 
