@@ -1,5 +1,7 @@
 package policy
 
+import "slices"
+
 // fenceNode decides that a node must be fenced before anyone relies on it. For
 // guest nodes that means to recover what runs them. The first reason stays.
 func (m *model) fenceNode(n *node, why string, priorityDelay bool) {
@@ -190,8 +192,7 @@ func (m *model) orderAgainstFencing(r *resource, n *node, fence *action) {
 	if !r.managed {
 		return
 	}
-	for i := len(r.actions) - 1; i >= 0; i-- {
-		a := r.actions[i]
+	for _, a := range slices.Backward(r.actions) {
 		switch a.needs {
 		case needFencing:
 			if a.task == TaskStart && !r.top.isClone() && !r.bundled() && n.without[r.id] {
@@ -272,8 +273,7 @@ func (m *model) shutDown(n *node) *action {
 	a := m.newAction(nil, opKey{key, 0}, TaskShutdown, n, actRunnable)
 	m.clusterActs[key] = a
 	a.setReason(Reason{Rule: "shutdown", Object: n.name, Text: "the node asked to leave"}, false)
-	for i := len(m.actions) - 1; i >= 0; i-- {
-		s := m.actions[i]
+	for _, s := range slices.Backward(m.actions) {
 		r := s.rsc
 		if s.task != TaskStop || r == nil || s.node != n || r.maintenance || n.maintenance || !r.managed && !r.blocked {
 			continue

@@ -58,7 +58,7 @@ func (m *model) unfencingOutdated(r *resource, n *node) bool {
 	if strings.Contains(all, agent+parameterDigest(params)) {
 		return false
 	}
-	for _, name := range strings.Fields(secretFenceParams) {
+	for name := range strings.FieldsSeq(secretFenceParams) {
 		delete(params, name)
 	}
 	return !strings.Contains(n.attrs["#digests-secure"], agent+parameterDigest(params))

@@ -25,7 +25,7 @@ func carryOut(in Input, plan *Plan) {
 }
 
 func switchedOff(node string) NodeState {
-	return NodeState{ID: node, Name: node, InCCM: str("false"), Online: str("offline"), Join: str("down"), Expected: str("down")}
+	return NodeState{ID: node, Name: node, InCCM: new("false"), Online: new("offline"), Join: new("down"), Expected: new("down")}
 }
 
 func carryOutOn(s *NodeState, a *Action, number, now int64) {

@@ -220,7 +220,7 @@ func (m *model) secureDigest(r *resource, n *node, key opKey, secret string, fea
 	} else {
 		fillMissing(t, m.digestParams(r, n, key).all)
 	}
-	for _, name := range strings.Fields(secret) {
+	for name := range strings.FieldsSeq(secret) {
 		delete(t, name)
 	}
 	if old {

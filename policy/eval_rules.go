@@ -335,11 +335,10 @@ func matchSpec(spec []Pair, t time.Time) bool {
 // inSpecRange understands N, N-M, N- and -M.
 func inSpecRange(s string, v int) bool {
 	var n int
-	i := strings.IndexByte(s, '-')
-	if i < 0 {
+	from, to, ok := strings.Cut(s, "-")
+	if !ok {
 		return digits(s, &n) && n == v
 	}
-	from, to := s[:i], s[i+1:]
 	if from == "" && to == "" {
 		return false
 	}

@@ -80,14 +80,14 @@ func (f *fixture) node(name, state string, options []Pair) {
 		return
 	}
 	s := f.state(name)
-	s.InCCM, s.Online, s.Join, s.Expected = str("true"), str("online"), str("member"), str("member")
+	s.InCCM, s.Online, s.Join, s.Expected = new("true"), new("online"), new("member"), new("member")
 	switch state {
 	case "lost":
-		s.InCCM, s.Online = str("false"), str("offline")
+		s.InCCM, s.Online = new("false"), new("offline")
 	case "offline":
-		s.InCCM, s.Online, s.Join, s.Expected = str("false"), str("offline"), str("down"), str("down")
+		s.InCCM, s.Online, s.Join, s.Expected = new("false"), new("offline"), new("down"), new("down")
 	case "pending":
-		s.Join = str("pending")
+		s.Join = new("pending")
 	case "standby", "maintenance":
 		f.attribute(name, state+"=true")
 	case "leaving":
@@ -104,7 +104,7 @@ func (f *fixture) membership(s *NodeState, words []Pair) {
 		case p.Value == "-":
 			*fields[p.Name] = nil
 		default:
-			*fields[p.Name] = str(p.Value)
+			*fields[p.Name] = new(p.Value)
 		}
 	}
 }

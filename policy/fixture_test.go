@@ -117,7 +117,8 @@ func mustFixture(t testing.TB, text string) Input {
 	return in
 }
 
-func str(s string) *string { return &s }
+//go:fix inline
+func str(s string) *string { return new(s) }
 
 func (f *fixture) line(w []string, line string) error {
 	if len(w) > 2 && w[1] == "on" && strings.HasSuffix(w[2], ":") {

@@ -214,7 +214,7 @@ func (g *generator) group() string {
 
 func (g *generator) resources() {
 	var kinds []string
-	for _, kind := range strings.Fields("groups clones promotion bundles guests remotes") {
+	for kind := range strings.FieldsSeq("groups clones promotion bundles guests remotes") {
 		if g.has[kind] {
 			kinds = append(kinds, kind, kind)
 		}

@@ -1,6 +1,7 @@
 package policy
 
 import (
+	"slices"
 	"strings"
 )
 
@@ -240,9 +241,9 @@ func (m *model) pseudoCluster(key string) *action {
 // newest finds the latest action of a key, on a node if one is given.
 func (r *resource) newest(key opKey, n *node) *action {
 	list := r.with(key)
-	for i := len(list) - 1; i >= 0; i-- {
-		if n == nil || list[i].node == n {
-			return list[i]
+	for _, a := range slices.Backward(list) {
+		if n == nil || a.node == n {
+			return a
 		}
 	}
 	return nil
@@ -254,8 +255,8 @@ func (r *resource) newestTask(task string, n *node) *action {
 	case TaskStart, TaskStop, TaskPromote, TaskDemote, "running", "stopped", "promoted", "demoted":
 		return r.newest(opKey{task, 0}, n)
 	}
-	for i := len(r.actions) - 1; i >= 0; i-- {
-		if a := r.actions[i]; a.task == task && (n == nil || a.node == n) {
+	for _, a := range slices.Backward(r.actions) {
+		if a.task == task && (n == nil || a.node == n) {
 			return a
 		}
 	}

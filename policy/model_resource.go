@@ -1,5 +1,7 @@
 package policy
 
+import "slices"
+
 // resource is one resource or one instance of one, with what was read of it,
 // where it shall be, and which actions that takes. Groups, clones, their
 // instances and bundles are resources with children.
@@ -188,12 +190,7 @@ func (r *resource) isRemoteConnection() bool { return r.connection && r.meta["co
 
 // activeOn tells whether the resource is active on a node.
 func (r *resource) activeOn(n *node) bool {
-	for _, a := range r.active {
-		if a == n {
-			return true
-		}
-	}
-	return false
+	return slices.Contains(r.active, n)
 }
 
 // current is the node that counts where one is needed, nil if inactive.
@@ -267,10 +264,8 @@ func (r *resource) assignedNodes() []*node {
 		if p.assigned == nil {
 			return
 		}
-		for _, n := range list {
-			if n == p.assigned {
-				return
-			}
+		if slices.Contains(list, p.assigned) {
+			return
 		}
 		list = append(list, p.assigned)
 	})

@@ -1,5 +1,7 @@
 package policy
 
+import "slices"
+
 // effect lets one kind of relation act between two actions, in the way of the
 // resource that owns it. It tells which of them changed.
 func (m *model) effect(owner *resource, kind relFlags, f, t *action, fv view, scope *node) (cf, ct bool) {
@@ -213,8 +215,7 @@ func (m *model) blockColocated(because *action, r *resource, task string) {
 // disableInvalid drops relations that would tie a guest to its own container,
 // or a migration to itself.
 func (m *model) disableInvalid() {
-	for i := len(m.actions) - 1; i >= 0; i-- {
-		t := m.actions[i]
+	for _, t := range slices.Backward(m.actions) {
 		for r := t.before; r != nil; r = r.olderBefore {
 			f := r.first
 			if f.rsc != nil && f.node != nil && f.node.isGuest() && t.rsc != nil && f.node.conn.launcher == t.rsc &&

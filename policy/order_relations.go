@@ -1,5 +1,7 @@
 package policy
 
+import "slices"
+
 // relFlags say what one action means for another that comes after it. "First"
 // and "then" are the two.
 type relFlags uint32
@@ -80,12 +82,12 @@ const maxUpdates = 2000
 func (m *model) applyOrderings() {
 	m.eachOrdering(m.applyOrdering)
 	m.updates = maxUpdates * (1 + len(m.actions))
-	for i := len(m.actions) - 1; i >= 0; i-- {
-		m.blockDependents(m.actions[i])
+	for _, a := range slices.Backward(m.actions) {
+		m.blockDependents(a)
 	}
 	m.orderProbes()
-	for i := len(m.actions) - 1; i >= 0; i-- {
-		m.update(m.actions[i])
+	for _, a := range slices.Backward(m.actions) {
+		m.update(a)
 	}
 	m.holdPrerequisites()
 	m.disableInvalid()

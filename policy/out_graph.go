@@ -14,14 +14,14 @@ func (m *model) emit() []*action {
 		}
 	}
 	own := func(r *resource) {
-		for i := len(r.actions) - 1; i >= 0; i-- {
-			add(r.actions[i])
+		for _, a := range slices.Backward(r.actions) {
+			add(a)
 		}
 	}
 	visit = func(r *resource) {
 		if r.isClone() {
-			for i := len(r.actions) - 1; i >= 0; i-- {
-				m.refreshView(r.actions[i], nil)
+			for _, a := range slices.Backward(r.actions) {
+				m.refreshView(a, nil)
 			}
 			m.notifyClone(r)
 		} else if r.kind != Bundle {
@@ -40,8 +40,8 @@ func (m *model) emit() []*action {
 		}
 		visit(r)
 	}
-	for i := len(m.actions) - 1; i >= 0; i-- {
-		add(m.actions[i])
+	for _, a := range slices.Backward(m.actions) {
+		add(a)
 	}
 	return out
 }

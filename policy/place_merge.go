@@ -3,6 +3,8 @@ package policy
 // How the preferences of colocated resources reach each other: a resource that
 // others depend on also wants to be where they like to be.
 
+import "slices"
+
 // marker stands for "not to be chosen because of this merging".
 const marker = -100000000
 
@@ -223,8 +225,7 @@ func (b *bestScores) of(m *model, n *node, c *colocation, target *resource) int 
 // first member carries.
 func (m *model) withGroupLocations(s *resource) table {
 	t := s.allowed.clone()
-	for i := len(m.locations) - 1; i >= 0; i-- {
-		l := m.locations[i]
+	for _, l := range slices.Backward(m.locations) {
 		if l.rsc != s.parent || l.role != unknown && s.next != l.role {
 			continue
 		}

@@ -407,7 +407,7 @@ func drawNonsense(t *rapid.T) Input {
 	for range rapid.IntRange(0, 3).Draw(t, "states") {
 		s := NodeState{ID: id("state"), Name: id("uname"), Attributes: sets()}
 		if rapid.Bool().Draw(t, "in") {
-			s.InCCM, s.Online, s.Join, s.Expected = str(text("in")), str(text("on")), str("member"), str("member")
+			s.InCCM, s.Online, s.Join, s.Expected = new(text("in")), new(text("on")), new("member"), new("member")
 		}
 		for range rapid.IntRange(0, 3).Draw(t, "histories") {
 			h := ResourceHistory{ID: id("history"), Class: "ocf", Type: "Dummy", Container: id("container"), ShutdownLock: text("lock")}

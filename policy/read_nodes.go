@@ -1,6 +1,7 @@
 package policy
 
 import (
+	"maps"
 	"slices"
 	"strings"
 )
@@ -169,9 +170,7 @@ func (m *model) readTransient(n *node, s *NodeState) {
 	m.setBuiltinAttributes(n)
 	fresh := map[string]string{}
 	m.fill(fresh, paramSets, s.Attributes, "", &ruleContext{})
-	for k, v := range fresh {
-		n.attrs[k] = v
-	}
+	maps.Copy(n.attrs, fresh)
 	m.fillUtilization(&n.utilization, s.Utilization)
 	m.setSiteName(n)
 	n.failures = nil

@@ -1,6 +1,7 @@
 package policy
 
 import (
+	"slices"
 	"strings"
 )
 
@@ -232,8 +233,7 @@ func (m *model) orderRemoteConnections() {
 	if !remote {
 		return
 	}
-	for i := len(m.actions) - 1; i >= 0; i-- {
-		a := m.actions[i]
+	for _, a := range slices.Backward(m.actions) {
 		if a.rsc == nil {
 			continue
 		}
@@ -247,9 +247,9 @@ func (m *model) orderRemoteConnections() {
 		}
 		if a.task == TaskStart {
 			stops := a.rsc.with(stop0())
-			for j := len(stops) - 1; j >= 0; j-- {
-				if stops[j].node != nil && stops[j].node != n {
-					m.orderBeforeAction(n.conn, start0(), stops[j], ordered)
+			for _, stop := range slices.Backward(stops) {
+				if stop.node != nil && stop.node != n {
+					m.orderBeforeAction(n.conn, start0(), stop, ordered)
 				}
 			}
 		}

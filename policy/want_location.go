@@ -2,6 +2,7 @@ package policy
 
 import (
 	"regexp"
+	"slices"
 	"strings"
 )
 
@@ -260,8 +261,7 @@ func (m *model) applyLocationTo(r *resource, l *location, allowOnly bool) {
 func (m *model) applyNodeCriteria() {
 	m.applyShutdownLocks()
 	m.noted(cause{rule: "shutdown-lock"})
-	for i := len(m.locations) - 1; i >= 0; i-- {
-		l := m.locations[i]
+	for _, l := range slices.Backward(m.locations) {
 		m.applyLocation(l.rsc, l)
 		m.noted(l.cause())
 	}

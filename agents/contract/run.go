@@ -2,6 +2,7 @@ package contract
 
 import (
 	"context"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -58,10 +59,8 @@ func (s Subject) must(t *testing.T, req agents.Request, a agents.Action, codes .
 	t.Helper()
 	r := s.run(t, req, a)
 	if r.Status == agents.Done {
-		for _, c := range codes {
-			if r.Code == c {
-				return
-			}
+		if slices.Contains(codes, r.Code) {
+			return
 		}
 	}
 	t.Fatalf("%s %s: got %q (status %q, code %d), want one of %v\n%s", a, req.Resource, r, r.Status, r.Code, codes, r.Output)

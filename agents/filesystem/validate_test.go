@@ -117,7 +117,7 @@ func TestValidate(t *testing.T) {
 		{"directory=/srv/quiet create-directory=true", "ok"},
 	} {
 		params := map[string]string{"device": device, "directory": dir, "fstype": "ext4"}
-		for _, pair := range strings.Fields(c.params) {
+		for pair := range strings.FieldsSeq(c.params) {
 			name, value, _ := strings.Cut(pair, "=")
 			params[name] = value
 		}

@@ -39,7 +39,7 @@ func (s *settings) wantsEvents(ctx context.Context) (bool, error) {
 
 // schedulerOn says whether the last of these options about the scheduler turns it on.
 func schedulerOn(options string) (on bool) {
-	for _, word := range strings.Fields(strings.ToLower(strings.ReplaceAll(options, "_", "-"))) {
+	for word := range strings.FieldsSeq(strings.ToLower(strings.ReplaceAll(options, "_", "-"))) {
 		name, value, _ := strings.Cut(word, "=")
 		switch strings.TrimPrefix(strings.TrimPrefix(name, "--"), "loose-") {
 		case "event-scheduler", "enable-event-scheduler":

@@ -91,9 +91,7 @@ func TestAPairInTrouble(t *testing.T) {
 	one.Params["replication-password"], one.Params["patience"] = "old", "500ms"
 	two := one
 	two.Node, two.Params = "n2", maps.Clone(one.Params)
-	for key, value := range map[string]string{"data": one.Params["data"] + "-n2", "socket": filepath.Join(p.dir, "run2", one.Resource, "s"), "config": p.config + "2"} {
-		two.Params[key] = value
-	}
+	maps.Copy(two.Params, map[string]string{"data": one.Params["data"] + "-n2", "socket": filepath.Join(p.dir, "run2", one.Resource, "s"), "config": p.config + "2"})
 	text, err := os.ReadFile(p.config)
 	if err != nil {
 		t.Fatal(err)

@@ -47,7 +47,7 @@ func onlyLocal(options string) bool {
 // bindAddress is where a server with these options listens; "" is everywhere.
 func bindAddress(options string) string {
 	last := ""
-	for _, word := range strings.Fields(options) {
+	for word := range strings.FieldsSeq(options) {
 		if name, value, _ := strings.Cut(word, "="); name == "--bind-address" || name == "--bind_address" {
 			last = value
 		} else if word == "--skip-networking" {

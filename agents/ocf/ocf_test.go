@@ -3,6 +3,7 @@ package ocf_test
 import (
 	"context"
 	"fmt"
+	"maps"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -49,9 +50,7 @@ func toyClass(t *testing.T, change func(*ocf.Config)) (*ocf.Agent, string) {
 func toy(t *testing.T, action agents.Action, params map[string]string) agents.Request {
 	t.Helper()
 	all := map[string]string{"state": filepath.Join(t.TempDir(), "state")}
-	for k, v := range params {
-		all[k] = v
-	}
+	maps.Copy(all, params)
 	return agents.Request{
 		Resource: "toy1", Agent: agents.Spec{Class: "ocf", Provider: "test", Type: "toy"},
 		Action: action, Timeout: 10 * time.Second, Params: all, Node: "n1",

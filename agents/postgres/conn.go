@@ -235,8 +235,7 @@ func (s *settings) ask(ctx context.Context, address, port string) (peer, error) 
 // inWords is why a connection failed: what the server said, or the last cause. The library's own
 // text repeats the whole connection string, once for each way it has tried.
 func inWords(err error) string {
-	var e *pgconn.PgError
-	if errors.As(err, &e) {
+	if e, ok := errors.AsType[*pgconn.PgError](err); ok {
 		return e.Message
 	}
 	for next := errors.Unwrap(err); next != nil; next = errors.Unwrap(err) {

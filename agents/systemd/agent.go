@@ -151,8 +151,7 @@ func lost(ctx context.Context, what string, err error) agents.Result {
 	if ctx.Err() != nil {
 		r.Status = agents.Cancelled
 	}
-	var missing *missingUnit
-	if errors.As(err, &missing) {
+	if _, ok := errors.AsType[*missingUnit](err); ok {
 		r.Status, r.Code = agents.NotInstalled, agents.ErrInstalled
 	}
 	return r

@@ -228,8 +228,7 @@ func (a *Agent) reload(ctx context.Context, name string) agents.Result {
 
 // refused is the result for a unit that cannot be used on this node.
 func refused(err error) agents.Result {
-	var missing *missingUnit
-	if errors.As(err, &missing) {
+	if _, ok := errors.AsType[*missingUnit](err); ok {
 		return agents.Result{Status: agents.NotInstalled, Code: agents.ErrInstalled, Reason: err.Error(), Lasting: true}
 	}
 	r := outcome.Of(agents.ErrInstalled, "%v", err)

@@ -35,7 +35,7 @@ var typos = []struct{ params, want string }{
 // written reads "name=value name=value".
 func written(text string) map[string]string {
 	params := map[string]string{}
-	for _, pair := range strings.Split(text, " ") {
+	for pair := range strings.SplitSeq(text, " ") {
 		name, value, _ := strings.Cut(pair, "=")
 		params[name] = value
 	}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"net"
+	"slices"
 	"strconv"
 	"sync"
 	"time"
@@ -138,8 +139,7 @@ func (w *writer) serving() (host string, err error) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	next := time.Now()
-	for i := len(w.rows) - 1; i >= 0; i-- {
-		r := w.rows[i]
+	for _, r := range slices.Backward(w.rows) {
 		if next.Sub(r.at) > pause || host != "" && host != r.host {
 			break
 		}

@@ -90,7 +90,7 @@ func serversIn(text string) ([]string, error) {
 // ParseServers reads a list such as "n1,10.0.0.12:7413,https://[fd00::3]/".
 func ParseServers(list string) ([]string, error) {
 	var out []string
-	for _, word := range strings.Fields(strings.ReplaceAll(list, ",", " ")) {
+	for word := range strings.FieldsSeq(strings.ReplaceAll(list, ",", " ")) {
 		address := strings.TrimSuffix(strings.TrimPrefix(word, "https://"), "/")
 		host, port, err := net.SplitHostPort(address)
 		if err != nil {

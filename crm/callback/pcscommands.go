@@ -19,7 +19,7 @@ func pcsCommands() map[string]pcsCommand {
 	addClusterCommands(add)
 	addResourceCommands(add)
 	// Fence devices are resources.
-	for _, verb := range strings.Fields("status config show enable disable cleanup refresh create update meta delete remove describe") {
+	for verb := range strings.FieldsSeq("status config show enable disable cleanup refresh create update meta delete remove describe") {
 		all["stonith "+verb] = all["resource "+verb]
 	}
 	all["stonith"] = all["resource"]

@@ -180,7 +180,7 @@ func newPortsLab(t *testing.T) *portsLab {
 	}
 	t.Cleanup(func() { _ = os.RemoveAll(dir) })
 	l := &portsLab{t, dir, map[string]string{"dir": dir, "sasl": "kafka"}}
-	for _, name := range strings.Fields("health metrics dns etcd etcd-tls zk zk-tls") {
+	for name := range strings.FieldsSeq("health metrics dns etcd etcd-tls zk zk-tls") {
 		l.values[name] = testenv.Port(t)
 	}
 	for i, form := range []string{"init lab", "join $(crm cluster token)"} {
@@ -205,7 +205,7 @@ func newPortsLab(t *testing.T) *portsLab {
 		etcdctl role add app; etcdctl role grant-permission app --prefix readwrite /app/
 		etcdctl user grant-role app app; etcdctl user grant-role own app; etcdctl auth enable`)
 	l.apply("clients", `"tenant", "own"`)
-	for _, port := range strings.Fields("health metrics dns etcd etcd-tls zk zk-tls") {
+	for port := range strings.FieldsSeq("health metrics dns etcd etcd-tls zk zk-tls") {
 		testenv.Await(t, port+" is open", func() bool {
 			conn, err := net.Dial("tcp", l.fill("{host}:{"+port+"}"))
 			return err == nil && conn.Close() == nil

@@ -34,7 +34,7 @@ func testSpellings(t *testing.T, release string) {
 			t.Errorf("%s is gone", path)
 			continue
 		}
-		for _, flag := range strings.Fields(flags) {
+		for flag := range strings.FieldsSeq(flags) {
 			if !slices.Contains(now[path], flag) {
 				t.Errorf("%s no longer takes %s", path, flag)
 			}

@@ -1,6 +1,7 @@
 package config
 
 import (
+	"slices"
 	"strings"
 
 	"github.com/hashicorp/hcl/v2"
@@ -109,8 +110,8 @@ func (w *whenReader) chain(x *hclsyntax.BinaryOpExpr, op string) (policy.Conditi
 	w.count++
 	rule.ID = numbered(w.id+"-part", w.count-1)
 	good := true
-	for i := len(parts) - 1; i >= 0; i-- {
-		c, ok := w.condition(parts[i])
+	for _, part := range slices.Backward(parts) {
+		c, ok := w.condition(part)
 		good = good && ok
 		rule.Conditions = append(rule.Conditions, c)
 	}

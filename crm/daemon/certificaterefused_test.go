@@ -1,6 +1,7 @@
 package daemon
 
 import (
+	"slices"
 	"testing"
 
 	"github.com/holdfast-ha/holdfast/crm/api"
@@ -28,12 +29,7 @@ func TestWhoIsRefusedWasRemoved(t *testing.T) {
 			v.Members = append(v.Members, core.MemberView{ID: core.ID(id + 1), Voter: true})
 		}
 		got := refused(v, func(id core.ID) bool {
-			for _, x := range c.by {
-				if x == id {
-					return true
-				}
-			}
-			return false
+			return slices.Contains(c.by, id)
 		})
 		if got != c.want {
 			t.Errorf("%s: %q, want %q", c.name, got, c.want)

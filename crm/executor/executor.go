@@ -178,9 +178,7 @@ func (e *Executor) enqueue(lanes map[string]*lane, name string, f func()) {
 	}
 	l := &lane{queue: []func(){f}}
 	lanes[name] = l
-	e.wg.Add(1)
-	go func() {
-		defer e.wg.Done()
+	e.wg.Go(func() {
 		for {
 			e.mu.Lock()
 			if len(l.queue) == 0 || e.ctx.Err() != nil {
@@ -193,7 +191,7 @@ func (e *Executor) enqueue(lanes map[string]*lane, name string, f func()) {
 			e.mu.Unlock()
 			next()
 		}
-	}()
+	})
 }
 
 // carryOut runs one ordered operation in its resource's lane.

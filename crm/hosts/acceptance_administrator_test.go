@@ -458,7 +458,7 @@ func (a *administrator) check(written int) error {
 func (a *administrator) read(node, script string, args ...string) (rowSet, error) {
 	out, err := a.run(node, script, args...)
 	rows := rowSet{}
-	for _, row := range strings.Fields(out) {
+	for row := range strings.FieldsSeq(out) {
 		rows[row] = true
 	}
 	return rows, err

@@ -112,8 +112,7 @@ func votes(t *testing.T, client *api.Client) []api.Vote {
 }
 
 func kind(err error) api.Kind {
-	var e *api.Error
-	if errors.As(err, &e) {
+	if e, ok := errors.AsType[*api.Error](err); ok {
 		return e.Kind
 	}
 	return ""

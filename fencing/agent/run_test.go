@@ -222,7 +222,7 @@ func allGone(t *testing.T, file string) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, word := range strings.Fields(string(data)) {
+	for word := range strings.FieldsSeq(string(data)) {
 		pid, _ := strconv.Atoi(word)
 		fd, err := unix.PidfdOpen(pid, 0)
 		if err != nil {

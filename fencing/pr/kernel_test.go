@@ -109,7 +109,7 @@ func initramfs(moduleDir string) ([]byte, error) {
 		}
 		for line := range bytes.SplitSeq(info, []byte{0}) {
 			needs, is := strings.CutPrefix(string(line), "depends=")
-			for _, n := range strings.Split(needs, ",") {
+			for n := range strings.SplitSeq(needs, ",") {
 				if is && n != "" {
 					if err := load(strings.ReplaceAll(n, "-", "_")); err != nil {
 						return err

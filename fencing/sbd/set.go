@@ -3,6 +3,7 @@ package sbd
 import (
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/holdfast-ha/holdfast/internal/parallel"
@@ -20,10 +21,8 @@ func Open(paths []string, limit time.Duration) (Set, error) {
 	var errs []error
 	var set Set
 	for i, path := range paths {
-		for _, other := range paths[:i] {
-			if other == path {
-				return nil, errors.Join(fmt.Errorf("disk %s is given twice", path), set.Close())
-			}
+		if slices.Contains(paths[:i], path) {
+			return nil, errors.Join(fmt.Errorf("disk %s is given twice", path), set.Close())
 		}
 		d, err := OpenDisk(path, limit)
 		if err != nil {

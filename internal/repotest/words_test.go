@@ -37,7 +37,7 @@ var wordOfName = regexp.MustCompile(`[A-Z]?[a-z]+`)
 func TestNamesAvoidRetiredWords(t *testing.T) {
 	instead := map[string]string{}
 	for _, row := range retiredWords {
-		for _, word := range strings.Fields(row.words) {
+		for word := range strings.FieldsSeq(row.words) {
 			instead[word] = row.instead
 		}
 	}

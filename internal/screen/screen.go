@@ -4,6 +4,7 @@ import (
 	"errors"
 	"os"
 	"os/signal"
+	"slices"
 	"strings"
 	"sync"
 
@@ -79,11 +80,9 @@ var errQuit = errors.New("the user quit")
 func (s *Screen) typed(text []byte) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	for _, key := range keys(string(text)) {
-		if s.page.press(key) {
-			s.quit()
-			return errQuit
-		}
+	if slices.ContainsFunc(keys(string(text)), s.page.press) {
+		s.quit()
+		return errQuit
 	}
 	s.draw()
 	return nil

@@ -165,12 +165,7 @@ func (d *Detector) Hub(now time.Time) ID {
 }
 
 func hearsAny(w *peerState, ids []ID) bool {
-	for _, id := range ids {
-		if w.hears(id) {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(ids, w.hears)
 }
 
 // LinkView is one link of a member as this one sees it.

@@ -8,6 +8,7 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"slices"
 	"strings"
 )
 
@@ -93,10 +94,8 @@ func (id *Identity) verifier(protocols []string, roster Roster) func(tls.Connect
 }
 
 func checkProtocol(offered []string, negotiated string) error {
-	for _, p := range offered {
-		if p == negotiated {
-			return nil
-		}
+	if slices.Contains(offered, negotiated) {
+		return nil
 	}
 	return fmt.Errorf("the peer supports none of the protocols %s", strings.Join(offered, ", "))
 }

@@ -209,11 +209,9 @@ func (n *Net) spawnLocked(f func(context.Context)) {
 	if n.closed {
 		return
 	}
-	n.wg.Add(1)
-	go func() {
-		defer n.wg.Done()
+	n.wg.Go(func() {
 		f(n.ctx)
-	}()
+	})
 }
 
 // spawn is spawnLocked for callers without the lock. It reports whether f runs.

@@ -1,6 +1,7 @@
 package ipmi
 
 import (
+	"maps"
 	"net"
 	"strconv"
 	"strings"
@@ -80,9 +81,7 @@ func portOf(a net.Addr) string { return strconv.Itoa(a.(*net.UDPAddr).Port) }
 func ask(t *testing.T, action fencing.Action, params map[string]string, more ...string) agent.Result {
 	t.Helper()
 	all := map[string]string{}
-	for k, v := range params {
-		all[k] = v
-	}
+	maps.Copy(all, params)
 	for _, m := range more {
 		k, v, _ := strings.Cut(m, "=")
 		all[k] = v

@@ -79,7 +79,7 @@ func TestOnlyTheStatusCounts(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				params := map[string]string{}
-				for _, p := range strings.Fields(c.params) {
+				for p := range strings.FieldsSeq(c.params) {
 					k, v, _ := strings.Cut(p, "=")
 					params[k] = v
 				}

@@ -48,8 +48,7 @@ func crmshCommands(app *console.App) []*cobra.Command {
 func applyLine(ctx context.Context, a *console.App, words []string) error {
 	return EditConfig(ctx, a, secretive.Command(words), func(set config.Set) (config.Set, []string, error) {
 		out, notes, err := crmsh.Apply(set, words)
-		var exists *crmsh.ExistsError
-		if errors.As(err, &exists) {
+		if _, ok := errors.AsType[*crmsh.ExistsError](err); ok {
 			err = exit.Errorf(exit.Exists, "%w", err)
 		}
 		return out, notes, err

@@ -157,12 +157,10 @@ func CodeOf(err error) Code {
 
 // DiagnosticsOf are the findings that an error carries, for printing.
 func DiagnosticsOf(err error) config.Diagnostics {
-	var e *api.Error
-	if errors.As(err, &e) {
+	if e, ok := errors.AsType[*api.Error](err); ok {
 		return e.Diagnostics
 	}
-	var d *Invalid
-	if errors.As(err, &d) {
+	if d, ok := errors.AsType[*Invalid](err); ok {
 		return d.Found
 	}
 	return nil

@@ -12,7 +12,7 @@ import (
 // or ends somewhere is no move.
 func TestMoving(t *testing.T) {
 	at := func(places string) (out []policy.Placement) {
-		for _, node := range strings.Fields(places) {
+		for node := range strings.FieldsSeq(places) {
 			node, isPromoted := strings.CutSuffix(node, "*")
 			role := policy.RoleStarted
 			if isPromoted {

@@ -17,7 +17,7 @@ var startsUnits = sync.OnceValue(func() *regexp.Regexp {
 func StartedBy(resources []policy.Resource, command string) (started []policy.Resource) {
 	units := map[string]bool{}
 	for _, found := range startsUnits().FindAllStringSubmatch(command, -1) {
-		for _, unit := range strings.Fields(found[1]) {
+		for unit := range strings.FieldsSeq(found[1]) {
 			units[strings.TrimSuffix(strings.Trim(unit, `"'`), ".service")] = true
 		}
 	}

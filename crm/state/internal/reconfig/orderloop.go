@@ -2,6 +2,7 @@ package reconfig
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/holdfast-ha/holdfast/crm/state/internal/tree"
@@ -95,8 +96,8 @@ func (g startOrder) loop() []orderedBy {
 			switch seen[e.then] {
 			case open:
 				var all []orderedBy
-				for i := len(path) - 1; i >= 0; i-- {
-					all = append(all, path[i].why)
+				for i, p := range slices.Backward(path) {
+					all = append(all, p.why)
 					if i == 0 || path[i-1].then == e.then {
 						break
 					}
