@@ -4,7 +4,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"maps"
 	"slices"
 	"time"
 
@@ -109,7 +108,9 @@ func cloneMap[K comparable, V any](m map[K]V) map[K]V {
 		return nil
 	}
 	out := make(map[K]V, len(m))
-	maps.Copy(out, m)
+	for k, v := range m {
+		out[k] = v
+	}
 	return out
 }
 
