@@ -1,7 +1,10 @@
-// Package lists provides generic helpers that derive one slice from another. An empty result is nil.
+// Package lists provides generic helpers that search a slice or derive another from it. An empty result is nil.
 package lists
 
-import "fmt"
+import (
+	"fmt"
+	"slices"
+)
 
 // Map returns what convert makes of each item, in order.
 func Map[T, U any](list []T, convert func(T) U) []U {
@@ -15,6 +18,14 @@ func Map[T, U any](list []T, convert func(T) U) []U {
 	return out
 }
 
+// FlatMap concatenates the lists that expand returns for the items, in order.
+func FlatMap[T, U any](list []T, expand func(T) []U) (out []U) {
+	for _, item := range list {
+		out = append(out, expand(item)...)
+	}
+	return out
+}
+
 // Filter returns the items for which keep holds, in order.
 func Filter[S ~[]T, T any](list S, keep func(T) bool) S {
 	var out S
@@ -24,6 +35,34 @@ func Filter[S ~[]T, T any](list S, keep func(T) bool) S {
 		}
 	}
 	return out
+}
+
+// Distinct returns the first of each set of equal items, in order. Its time is quadratic, so it suits short lists.
+func Distinct[T comparable](list []T) (out []T) {
+	for _, item := range list {
+		if !slices.Contains(out, item) {
+			out = append(out, item)
+		}
+	}
+	return out
+}
+
+// Find returns the first item that matches, and reports whether there is one.
+func Find[T any](list []T, matches func(T) bool) (item T, found bool) {
+	if i := slices.IndexFunc(list, matches); i >= 0 {
+		return list[i], true
+	}
+	return item, false
+}
+
+// Count returns the number of items that match.
+func Count[T any](list []T, matches func(T) bool) (n int) {
+	for _, item := range list {
+		if matches(item) {
+			n++
+		}
+	}
+	return n
 }
 
 // Only returns the element of a list that has exactly one, and the zero value otherwise.
