@@ -2,9 +2,7 @@ package membership
 
 import (
 	"encoding/json"
-	"errors"
 	"fmt"
-	"os"
 	"path/filepath"
 	"slices"
 	"sync"
@@ -13,6 +11,7 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
+	"github.com/holdfast-ha/holdfast/internal/durable"
 	"github.com/holdfast-ha/holdfast/membership/core"
 )
 
@@ -173,8 +172,7 @@ func replaceRunFile(file string, v any) error {
 	if err != nil {
 		return err
 	}
-	next := file + ".next"
-	return errors.Join(os.WriteFile(next, b, 0o600), os.Rename(next, file))
+	return durable.WriteVolatile(file, b, 0o600)
 }
 
 // keepPeers notes for the next daemon the current peers, and that this one has read the

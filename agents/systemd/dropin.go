@@ -12,6 +12,8 @@ import (
 	"strings"
 
 	"github.com/godbus/dbus/v5"
+
+	"github.com/holdfast-ha/holdfast/internal/durable"
 	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 )
 
@@ -74,20 +76,11 @@ func drops(dir string, want map[string][]byte) (changed bool, err error) {
 		if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {
 			return changed, fmt.Errorf("drop-in: %w", err)
 		}
-		if err := replace(path, want[file]); err != nil {
+		if err := durable.WriteVolatile(path, want[file], 0o644); err != nil {
 			return changed, fmt.Errorf("drop-in: %w", err)
 		}
 	}
 	return changed, nil
-}
-
-// replace writes a file in one step. It does not wait for the disk: the folder
-// is in memory and gone with the next boot.
-func replace(path string, content []byte) error {
-	if err := os.WriteFile(path+".new", content, 0o644); err != nil {
-		return err
-	}
-	return os.Rename(path+".new", path)
 }
 
 // mark notes on disk, before the first change, that a reload is due.

@@ -12,6 +12,8 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+
+	"github.com/holdfast-ha/holdfast/internal/durable"
 )
 
 // keptRun is one run as a file: Runs have to outlive a daemon that is killed, and
@@ -112,8 +114,5 @@ func writeKept(dir, name, kind string, what any) error {
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return err
 	}
-	if err := os.WriteFile(path+".new", b, 0o600); err != nil { // it may hold passwords that were configured as text
-		return err
-	}
-	return os.Rename(path+".new", path)
+	return durable.WriteVolatile(path, b, 0o600) // it may hold passwords that were configured as text
 }

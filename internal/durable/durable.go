@@ -18,6 +18,15 @@ func WriteFile(path string, data []byte, mode fs.FileMode) error {
 	return replace(path, Bytes(data), renameio.WithPermissions(mode), renameio.WithExistingPermissions())
 }
 
+// WriteVolatile replaces a file atomically without waiting for the disk. It suits files under /run, which a reboot
+// removes. If the write fails, path is unchanged.
+func WriteVolatile(path string, data []byte, mode fs.FileMode) error {
+	if err := os.WriteFile(path+".new", data, mode); err != nil {
+		return err
+	}
+	return os.Rename(path+".new", path)
+}
+
 // Replace puts a new file with exactly the given permissions at path. fill writes the content, and may change
 // the owner. If fill fails, path is unchanged.
 func Replace(path string, mode fs.FileMode, fill func(*os.File) error) error {

@@ -5,6 +5,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"syscall"
 	"testing"
 )
 
@@ -27,4 +28,20 @@ func TestAFileIsReplacedWholeOrNotAtAll(t *testing.T) {
 	full := errors.New("the disk is full")
 	want(Replace(path, 0o600, func(f *os.File) error { return errors.Join(Bytes([]byte("th"))(f), full) }), full, "two", 0o666)
 	want(Replace(path, 0o600, Bytes([]byte("three"))), nil, "three", 0o600)
+}
+
+func TestAVolatileFileSurvivesAFullDisk(t *testing.T) {
+	path := filepath.Join(t.TempDir(), "file")
+	if err := errors.Join(WriteVolatile(path, []byte("old"), 0o600), os.Symlink("/dev/full", path+".new")); err != nil {
+		t.Fatal(err)
+	}
+	if err := WriteVolatile(path, []byte("new"), 0o600); !errors.Is(err, syscall.ENOSPC) {
+		t.Errorf("the write returned %v", err)
+	}
+	if info, err := os.Lstat(path); err != nil || !info.Mode().IsRegular() {
+		t.Fatalf("the file was replaced: %v, %v", info, err)
+	}
+	if got, _ := os.ReadFile(path); string(got) != "old" {
+		t.Errorf("the content is %q", got)
+	}
 }

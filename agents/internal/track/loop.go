@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/agents"
+	"github.com/holdfast-ha/holdfast/internal/durable"
 	"github.com/holdfast-ha/holdfast/internal/notify"
 )
 
@@ -28,10 +29,10 @@ func (r record) read() (v verdict, err error) {
 // write replaces the file as a whole, so a daemon that dies leaves no half of it.
 func (r record) write(v verdict) error {
 	text, _ := json.Marshal(v) // two strings
-	if err := errors.Join(os.MkdirAll(filepath.Dir(string(r)), 0o700), os.WriteFile(string(r)+".new", text, 0o600)); err != nil {
+	if err := os.MkdirAll(filepath.Dir(string(r)), 0o700); err != nil {
 		return err
 	}
-	return os.Rename(string(r)+".new", string(r))
+	return durable.WriteVolatile(string(r), text, 0o600)
 }
 
 // loop is the runs of one resource.
