@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"slices"
 	"strconv"
 	"strings"
 
@@ -243,17 +242,7 @@ func (s search) signal(h holder, sig unix.Signal) bool {
 
 // processes are the ids of all processes, in order.
 func processes() []int {
-	entries, err := os.ReadDir("/proc")
-	if err != nil {
-		return nil
-	}
-	var pids []int
-	for _, e := range entries {
-		if pid, err := strconv.Atoi(e.Name()); err == nil {
-			pids = append(pids, pid)
-		}
-	}
-	slices.Sort(pids)
+	pids, _ := proc.IDs() // without /proc there are none
 	return pids
 }
 

@@ -23,12 +23,12 @@ const port = 7413
 
 // loopback is the stage without privileges.
 type loopback struct {
-	cfg     Config
-	dir     string
-	net     [2]byte // 127.net[0].net[1].n
-	nodes   map[string]*process
-	watcher *guard
-	spawn   *spawner
+	cfg      Config
+	dir      string
+	net      [2]byte // 127.net[0].net[1].n
+	nodes    map[string]*process
+	endGuard func() error
+	spawn    *spawner
 
 	ctx    context.Context // ends when close begins
 	cancel context.CancelFunc
@@ -55,7 +55,7 @@ func (l *loopback) prepare() error {
 		return fmt.Errorf("the path of the temporary directory %q is too long for sockets: set TMPDIR to a shorter one", filepath.Dir(l.dir))
 	}
 	var err error
-	if l.watcher, err = newGuard(l.dir); err != nil {
+	if l.endGuard, err = startGuard(l.dir); err != nil {
 		return err
 	}
 	if l.net, err = freeNetwork(); err != nil {
@@ -228,8 +228,8 @@ func (l *loopback) close(failed bool) error {
 	if l.spawn != nil {
 		l.spawn.end()
 	}
-	if l.watcher != nil {
-		errs = append(errs, l.watcher.end())
+	if l.endGuard != nil {
+		errs = append(errs, l.endGuard())
 	}
 	if failed {
 		return errors.Join(append(errs, fmt.Errorf("the logs are in %s", l.dir))...)

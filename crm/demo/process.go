@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
-	"io"
 	"io/fs"
 	"os"
 	"os/exec"
@@ -17,6 +16,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/holdfast-ha/holdfast/internal/proc"
+	"github.com/holdfast-ha/holdfast/internal/program"
 	"github.com/holdfast-ha/holdfast/internal/thread"
 )
 
@@ -109,16 +109,15 @@ func (n *process) kill() error {
 // their environment, as the daemon does and what it starts through agents, and
 // their descendants.
 func (n *process) processes() ([]int, error) {
-	entries, err := os.ReadDir("/proc")
+	pids, err := proc.IDs()
 	if err != nil {
 		return nil, err
 	}
 	parent := map[int]int{}
 	mine := map[int]bool{}
 	mark := []byte(n.dir + "/")
-	for _, e := range entries {
-		pid, err := strconv.Atoi(e.Name())
-		if err != nil || pid == os.Getpid() {
+	for _, pid := range pids {
+		if pid == os.Getpid() {
 			continue
 		}
 		dead, ppid := lineage(pid)
@@ -126,7 +125,7 @@ func (n *process) processes() ([]int, error) {
 			continue
 		}
 		parent[pid] = ppid
-		environ, err := os.ReadFile(filepath.Join("/proc", e.Name(), "environ"))
+		environ, err := os.ReadFile(filepath.Join("/proc", strconv.Itoa(pid), "environ"))
 		if err != nil && !errors.Is(err, fs.ErrNotExist) && !errors.Is(err, fs.ErrPermission) && !errors.Is(err, unix.ESRCH) {
 			return nil, err
 		}
@@ -197,30 +196,8 @@ for round in 1 2 3 4 5; do
 done
 rm -rf "$1"`
 
-// guard watches over our own life.
-type guard struct {
-	cmd   *exec.Cmd
-	stdin io.WriteCloser
-}
-
-func newGuard(dir string) (*guard, error) {
-	g := &guard{cmd: exec.Command("/bin/sh", "-c", guardScript, "guard", dir)}
-	g.cmd.SysProcAttr = &unix.SysProcAttr{Setsid: true} // an interrupt from the keyboard is not for it
-	g.cmd.Dir = "/"
-	var err error
-	if g.stdin, err = g.cmd.StdinPipe(); err != nil {
-		return nil, err
-	}
-	if err := g.cmd.Start(); err != nil {
-		return nil, fmt.Errorf("the demo's cleanup process: %w", err)
-	}
-	return g, nil
-}
-
-// end tells the guard that all is done in order.
-func (g *guard) end() error {
-	if _, err := io.WriteString(g.stdin, "done\n"); err != nil {
-		return fmt.Errorf("the demo's cleanup process has exited: %w", err)
-	}
-	return g.cmd.Wait()
+func startGuard(dir string) (end func() error, err error) {
+	cmd := exec.Command("/bin/sh", "-c", guardScript, "guard", dir)
+	cmd.Dir = "/"
+	return program.StartGuard(cmd)
 }

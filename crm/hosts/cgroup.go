@@ -1,7 +1,6 @@
 package hosts
 
 import (
-	"bufio"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -14,6 +13,7 @@ import (
 	"time"
 
 	"github.com/hashicorp/go-hclog"
+	"github.com/moby/sys/mountinfo"
 	"golang.org/x/sys/unix"
 )
 
@@ -36,23 +36,15 @@ var labs atomic.Int64 // how many this process has made
 // hierarchies are the mounted cgroup file systems: one, or with version 1 one
 // for each controller.
 func hierarchies() ([]string, error) {
-	f, err := os.Open("/proc/self/mountinfo")
-	if err != nil {
-		return nil, err
-	}
-	defer f.Close()
+	mounts, err := mountinfo.GetMounts(mountinfo.FSTypeFilter("cgroup", "cgroup2"))
 	var found []string
-	lines := bufio.NewScanner(f)
-	lines.Buffer(nil, 1<<20)
-	for lines.Scan() {
-		before, after, _ := strings.Cut(lines.Text(), " - ")
-		fields := strings.Fields(before)
-		if kind, _, _ := strings.Cut(after, " "); len(fields) > 4 && (kind == "cgroup" || kind == "cgroup2") && fields[3] == "/" {
-			found = append(found, unescape(fields[4]))
+	for _, m := range mounts {
+		if m.Root == "/" {
+			found = append(found, m.Mountpoint)
 		}
 	}
 	slices.Sort(found)
-	return slices.Compact(found), lines.Err()
+	return slices.Compact(found), err
 }
 
 // makeCgroups makes a cgroup in every hierarchy: without them the hosts'

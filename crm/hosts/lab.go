@@ -97,11 +97,11 @@ func New(ctx context.Context, cfg Config) (*Lab, error) {
 
 func (l *Lab) build(ctx context.Context) error {
 	sweepCgroups(l.log)
-	watcher, err := newGuard(l.id)
+	endGuard, err := startGuard(l.id)
 	if err != nil {
 		return err
 	}
-	l.onClose(watcher.end)
+	l.onClose(endGuard)
 	if l.keeper, err = newKeeper(); err != nil {
 		return err
 	}

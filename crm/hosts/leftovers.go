@@ -3,7 +3,6 @@ package hosts
 import (
 	"errors"
 	"fmt"
-	"io"
 	"io/fs"
 	"os"
 	"os/exec"
@@ -16,6 +15,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/holdfast-ha/holdfast/internal/proc"
+	"github.com/holdfast-ha/holdfast/internal/program"
 )
 
 // Sweep ends and removes what the labs of a process have left that was killed
@@ -110,36 +110,12 @@ for round in 1 2 3 4 5 6 7 8 9 10; do
 	[ -n "$left" ] || exit 0
 done`
 
-// guard watches over our own life.
-type guard struct {
-	cmd   *exec.Cmd
-	stdin io.WriteCloser
-}
-
-func newGuard(id string) (*guard, error) {
+func startGuard(id string) (end func() error, err error) {
 	roots, err := hierarchies()
 	if err != nil {
 		return nil, err
 	}
-	g := &guard{cmd: exec.Command("/bin/sh", append([]string{"-c", guardScript, "guard", id}, roots...)...)}
-	g.cmd.Env = []string{"PATH=" + searchPath}
-	g.cmd.SysProcAttr = &unix.SysProcAttr{Setsid: true} // an interrupt from the keyboard is not for it
-	if g.stdin, err = g.cmd.StdinPipe(); err != nil {
-		return nil, err
-	}
-	if err := g.cmd.Start(); err != nil {
-		return nil, fmt.Errorf("the cleanup process: %w", err)
-	}
-	return g, nil
-}
-
-// end tells the guard that all is done in order. One that was killed is not missed:
-// it had nothing to do.
-func (g *guard) end() error {
-	_, err := io.WriteString(g.stdin, "done\n")
-	werr := g.cmd.Wait()
-	if errors.Is(err, unix.EPIPE) {
-		return nil
-	}
-	return errors.Join(err, werr)
+	cmd := exec.Command("/bin/sh", append([]string{"-c", guardScript, "guard", id}, roots...)...)
+	cmd.Env = []string{"PATH=" + searchPath}
+	return program.StartGuard(cmd)
 }

@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"net/netip"
 	"slices"
+
+	"github.com/holdfast-ha/holdfast/internal/lists"
 )
 
 // Machine is a host to make.
@@ -82,10 +84,7 @@ func (c *Config) interfaceName(link int) string {
 // clientAddresses are free ones in all networks of the machines: 10.77.LINK.200 in
 // the usual ones.
 func (c *Config) clientAddresses() ([][]netip.Prefix, error) {
-	taken := map[netip.Addr]bool{}
-	for _, a := range c.Reserved {
-		taken[a] = true
-	}
+	taken := lists.Set(c.Reserved)
 	for _, m := range c.Machines {
 		for _, on := range m.Addresses {
 			for _, a := range on {

@@ -85,7 +85,7 @@ func newCensus() (*Census, error) {
 	c := &Census{sessions: map[int][]Stat{}, children: map[int][]Stat{}, marked: map[string][]Stat{}, tagged: map[uint64][]Stat{}, tags: map[int]uint64{}}
 	seen := map[int]bool{}
 	for round, again := 0, true; again && round < maxListings; round++ {
-		pids, err := list()
+		pids, err := IDs()
 		if err != nil {
 			return nil, fmt.Errorf("cannot list the processes: %w", err)
 		}
@@ -156,9 +156,6 @@ func readTag(pid int) (uint64, error) {
 
 // Marked are the processes that have a mark in their environment.
 func (c *Census) Marked(m program.Mark) []Stat { return slices.Clone(c.marked[m.String()]) }
-
-// Session are the processes of a session.
-func (c *Census) Session(leader int) []Stat { return slices.Clone(c.sessions[leader]) }
 
 // EndingIn are the processes whose command line may end in these arguments.
 func (c *Census) EndingIn(args []string) []Stat {

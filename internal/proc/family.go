@@ -9,6 +9,7 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/holdfast-ha/holdfast/internal/lists"
 	"github.com/holdfast-ha/holdfast/internal/plain"
 	"github.com/holdfast-ha/holdfast/internal/program"
 	"github.com/holdfast-ha/holdfast/internal/sleep"
@@ -143,9 +144,6 @@ func (s Stat) signal(signal syscall.Signal) {
 
 // Describe names a few processes and their states, for people.
 func Describe(some []Stat) string {
-	var names []string
-	for _, s := range some {
-		names = append(names, fmt.Sprintf("%d (state %c)", s.PID, s.State))
-	}
+	names := lists.Map(some, func(s Stat) string { return fmt.Sprintf("%d (state %c)", s.PID, s.State) })
 	return plain.Few(names, 4)
 }

@@ -90,7 +90,7 @@ func parse(text []byte) (Stat, error) {
 
 // All lists the living processes. Those that vanish meanwhile are left out.
 func All() ([]Stat, error) {
-	pids, err := list()
+	pids, err := IDs()
 	var all []Stat
 	for _, pid := range pids {
 		if s, err := Read(pid); err == nil && !s.Dead() {
@@ -100,7 +100,8 @@ func All() ([]Stat, error) {
 	return all, err
 }
 
-func list() (pids []int, err error) {
+// IDs lists all processes, in ascending order.
+func IDs() (pids []int, err error) {
 	proc, err := os.Open("/proc")
 	if err != nil {
 		return nil, err
@@ -112,6 +113,7 @@ func list() (pids []int, err error) {
 			pids = append(pids, pid)
 		}
 	}
+	slices.Sort(pids)
 	return pids, err
 }
 

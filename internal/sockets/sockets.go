@@ -15,6 +15,7 @@ import (
 	"strings"
 
 	"github.com/holdfast-ha/holdfast/internal/plain"
+	"github.com/holdfast-ha/holdfast/internal/proc"
 )
 
 // Listening returns the inodes of the sockets that would get what clients send to an address of this machine,
@@ -90,14 +91,7 @@ func Holds(pid int, sockets []uint64) (has, known bool) {
 
 // Holder names the process that has one of the sockets, for people. It goes through all files of all processes.
 func Holder(sockets []uint64) string {
-	all, _ := os.ReadDir("/proc")
-	var pids []int
-	for _, entry := range all {
-		if pid, err := strconv.Atoi(entry.Name()); err == nil {
-			pids = append(pids, pid)
-		}
-	}
-	slices.Sort(pids) // a parent mostly comes before its workers
+	pids, _ := proc.IDs() // a parent mostly comes before its workers
 	for _, pid := range pids {
 		if has, _ := Holds(pid, sockets); has {
 			return ProcessName(pid)
