@@ -35,30 +35,20 @@ func first(set policy.NVSet, others []policy.NVSet) []policy.NVSet {
 	return append([]policy.NVSet{set}, others...)
 }
 
-// without are the sets without some of their pairs.
-func without(sets []policy.NVSet, drop func(name string) bool) []policy.NVSet {
-	left := slices.Clone(sets)
-	for i := range left {
-		left[i].Pairs = slices.DeleteFunc(slices.Clone(left[i].Pairs), func(p policy.Pair) bool { return drop(p.Name) })
-	}
-	return left
-}
-
 // setOption changes an option in every set: which one is the strongest does not
 // depend on the score alone.
 func (w *imagined) setOption(name, value string) {
-	w.Config.Options = append(without(w.Config.Options, func(n string) bool { return n == name }), strongest(name, value))
+	w.Config.Options = append(static.Without(w.Config.Options, name), strongest(name, value))
 }
 
 // setNode sets an attribute of a node, for good and until it reboots. The old value goes, since an operator's
 // setting is stronger than any score.
 func (w *imagined) setNode(name, attribute, value string) {
-	old := func(name string) bool { return name == attribute }
 	if n := w.node(name); n != nil {
-		n.Attributes = first(strongest(attribute, value), without(n.Attributes, old))
+		n.Attributes = first(strongest(attribute, value), static.Without(n.Attributes, attribute))
 	}
 	if s := w.state(name); s != nil && len(s.Attributes) > 0 {
-		s.Attributes = first(strongest(attribute, value), without(s.Attributes, old))
+		s.Attributes = first(strongest(attribute, value), static.Without(s.Attributes, attribute))
 	}
 }
 
@@ -96,7 +86,7 @@ func (w *imagined) nodeJoins(name string) {
 		}
 	}
 	s.History = nil
-	s.Attributes = without(s.Attributes, func(name string) bool { // what its resources measure will be there again
+	s.Attributes = static.WithoutFunc(s.Attributes, func(name string) bool { // what its resources measure will be there again
 		return slices.Contains([]string{"shutdown", "terminate", "standby"}, name) || strings.HasPrefix(name, "fail") || strings.HasPrefix(name, "last-failure")
 	})
 	s.InCCM, s.Online, s.Join, s.Expected = new("true"), new("online"), new("member"), new("member")
@@ -128,17 +118,17 @@ func (w *imagined) remove(id string) {
 func (w *imagined) heal(node string) {
 	health := func(name string) bool { return strings.HasPrefix(name, "#health") }
 	if s := w.state(node); s != nil {
-		s.Attributes = without(s.Attributes, health)
+		s.Attributes = static.WithoutFunc(s.Attributes, health)
 	}
 	if n := w.node(node); n != nil {
-		n.Attributes = without(n.Attributes, health)
+		n.Attributes = static.WithoutFunc(n.Attributes, health)
 	}
 }
 
 // letIn lets a node have access to what fencing takes away.
 func (w *imagined) letIn(node string) {
 	if s := w.state(node); s != nil {
-		s.Attributes = without(s.Attributes, func(name string) bool { return name == policy.AttrUnfencingFailed })
+		s.Attributes = static.Without(s.Attributes, policy.AttrUnfencingFailed)
 	}
 }
 
@@ -167,7 +157,7 @@ func (w *imagined) cleanup(resource string) {
 	for i := range w.Status.Nodes {
 		s := &w.Status.Nodes[i]
 		s.History = slices.DeleteFunc(slices.Clone(s.History), func(h policy.ResourceHistory) bool { return base(h.ID) == resource })
-		s.Attributes = without(s.Attributes, func(name string) bool {
+		s.Attributes = static.WithoutFunc(s.Attributes, func(name string) bool {
 			what, rest, _ := strings.Cut(name, "-"+resource)
 			return (what == "fail-count" || what == "last-failure") && (rest == "" || rest[0] == '#' || rest[0] == ':')
 		})

@@ -33,6 +33,6 @@ func (f *fixer) failingScript(location, node string) string {
 
 func (w *imagined) pass(script, node string) {
 	if s := w.state(node); s != nil {
-		s.Attributes = first(strongest(script, check.Passes), without(s.Attributes, func(name string) bool { return name == script }))
+		s.Attributes = first(strongest(script, check.Passes), static.Without(s.Attributes, script))
 	}
 }

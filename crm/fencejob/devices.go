@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/holdfast-ha/holdfast/crm/internal/language/static"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/fencing"
 	"github.com/holdfast-ha/holdfast/policy"
@@ -63,33 +64,7 @@ func fenceTimeout(c *policy.Config) time.Duration {
 }
 
 // Topologies gathers the configured levels by target.
-func Topologies(c *policy.Config) []fencing.Topology {
-	var out []fencing.Topology
-	index := map[string]int{}
-	for _, l := range c.FencingLevels {
-		key := strings.Join([]string{l.Target, l.TargetPattern, l.TargetAttribute, l.TargetValue}, "\x00")
-		i, ok := index[key]
-		if !ok {
-			i = len(out)
-			index[key] = i
-			out = append(out, fencing.Topology{
-				Name: topologyName(l), Target: l.Target, Pattern: l.TargetPattern, Attribute: l.TargetAttribute, Value: l.TargetValue,
-			})
-		}
-		out[i].Levels = append(out[i].Levels, fencing.TopologyLevel{Index: l.Index, Devices: l.Devices})
-	}
-	return out
-}
-
-func topologyName(l policy.FenceLevel) string {
-	switch {
-	case l.Target != "":
-		return l.Target
-	case l.TargetPattern != "":
-		return l.TargetPattern
-	}
-	return l.TargetAttribute + "=" + l.TargetValue
-}
+func Topologies(c *policy.Config) []fencing.Topology { return static.Topologies(c) }
 
 // Attributes are a node's attributes, as fence topologies match them.
 func Attributes(s *state.State, node string) map[string]string {

@@ -186,7 +186,7 @@ func fencePlans(c *config) (out finding.List) {
 	for _, r := range fences {
 		subjects[r.ID], devices = finding.Finding{Resource: r.ID, At: r.Pos}, append(devices, withTargets(device(r)))
 	}
-	levels, told := topologies(c.Config), map[string]bool{}
+	levels, told := static.Topologies(c.Config), map[string]bool{}
 	for _, node := range c.Nodes {
 		_, problems := fencing.Plan(node, devices, levels, attrs[node], fencing.Reboot)
 		for _, p := range problems {
@@ -208,22 +208,4 @@ func withTargets(d fencing.Device) fencing.Device {
 		d.Params["pcmk_host_check"] = string(fencing.NoCheck)
 	}
 	return d
-}
-
-// topologies groups the levels by their target.
-func topologies(c *policy.Config) (out []fencing.Topology) {
-	index := map[[4]string]int{}
-	for _, l := range c.FencingLevels {
-		key := [4]string{l.Target, l.TargetPattern, l.TargetAttribute, l.TargetValue}
-		i, ok := index[key]
-		if !ok {
-			i, index[key] = len(out), len(out)
-			out = append(out, fencing.Topology{
-				Name:   cmp.Or(l.Target, l.TargetPattern, l.TargetAttribute),
-				Target: l.Target, Pattern: l.TargetPattern, Attribute: l.TargetAttribute, Value: l.TargetValue,
-			})
-		}
-		out[i].Levels = append(out[i].Levels, fencing.TopologyLevel{Index: l.Index, Devices: l.Devices})
-	}
-	return out
 }

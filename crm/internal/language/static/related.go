@@ -3,6 +3,7 @@ package static
 import (
 	"strings"
 
+	"github.com/holdfast-ha/holdfast/internal/lists"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -39,11 +40,8 @@ func Related(c *policy.Config, positive bool) Sets {
 }
 
 // SetNames lists the members of a constraint's resource sets.
-func SetNames(sets []policy.ResourceSet) (names []string) {
-	for _, s := range sets {
-		names = append(names, s.Resources...)
-	}
-	return names
+func SetNames(sets []policy.ResourceSet) []string {
+	return lists.FlatMap(sets, func(s policy.ResourceSet) []string { return s.Resources })
 }
 
 // Join merges the sets of some resources, tags and templates. It skips empty names.

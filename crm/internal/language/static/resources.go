@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/agents"
+	"github.com/holdfast-ha/holdfast/internal/lists"
 	"github.com/holdfast-ha/holdfast/internal/trait"
 	"github.com/holdfast-ha/holdfast/policy"
 )
@@ -86,11 +87,7 @@ func Primitives(r policy.Resource) []policy.Resource {
 	if r.Kind == policy.Primitive {
 		return []policy.Resource{r}
 	}
-	var out []policy.Resource
-	for _, c := range r.Children {
-		out = append(out, Primitives(c)...)
-	}
-	return out
+	return lists.FlatMap(r.Children, Primitives)
 }
 
 // noTemplate is the empty template of a resource that names none. It is never modified.

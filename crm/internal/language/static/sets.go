@@ -3,6 +3,7 @@ package static
 import (
 	"slices"
 
+	"github.com/holdfast-ha/holdfast/internal/lists"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -66,11 +67,8 @@ func Written(sets []policy.NVSet, names ...string) (pairs []policy.Pair) {
 }
 
 // WrittenValues lists the values of the [Written] pairs.
-func WrittenValues(sets []policy.NVSet, names ...string) (values []string) {
-	for _, p := range Written(sets, names...) {
-		values = append(values, p.Value)
-	}
-	return values
+func WrittenValues(sets []policy.NVSet, names ...string) []string {
+	return lists.Map(Written(sets, names...), func(p policy.Pair) string { return p.Value })
 }
 
 // Override returns sets in which a name has one value, whatever scores and rules it had.
@@ -80,9 +78,14 @@ func Override(sets []policy.NVSet, name, value string) []policy.NVSet {
 
 // Without returns a copy of some sets that lacks the pairs with some names.
 func Without(sets []policy.NVSet, names ...string) []policy.NVSet {
+	return WithoutFunc(sets, func(name string) bool { return slices.Contains(names, name) })
+}
+
+// WithoutFunc is like [Without], but drop selects the names.
+func WithoutFunc(sets []policy.NVSet, drop func(name string) bool) []policy.NVSet {
 	sets = slices.Clone(sets)
 	for i := range sets {
-		sets[i].Pairs = slices.DeleteFunc(slices.Clone(sets[i].Pairs), func(p policy.Pair) bool { return slices.Contains(names, p.Name) })
+		sets[i].Pairs = slices.DeleteFunc(slices.Clone(sets[i].Pairs), func(p policy.Pair) bool { return drop(p.Name) })
 	}
 	return sets
 }
