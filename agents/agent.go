@@ -3,6 +3,7 @@ package agents
 import (
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -278,10 +279,5 @@ func (m *Metadata) Parameter(name string) *Parameter {
 
 // Offers says whether the agent has the action.
 func (m *Metadata) Offers(a Action) bool {
-	for _, d := range m.Actions {
-		if d.Name == string(a) {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(m.Actions, func(d ActionDef) bool { return d.Name == string(a) })
 }

@@ -3,6 +3,8 @@ package agents
 import (
 	"fmt"
 	"strings"
+
+	"github.com/holdfast-ha/holdfast/internal/lists"
 )
 
 // Problem is a parameter that is wrong on every node. Something that only one node lacks, such as a device, is not a
@@ -54,9 +56,5 @@ func Refuse(req Request, problems []Problem) Result {
 
 // Sentence is all problems in one line.
 func Sentence(problems []Problem) string {
-	texts := make([]string, len(problems))
-	for i, p := range problems {
-		texts[i] = p.Text
-	}
-	return strings.Join(texts, "; ")
+	return strings.Join(lists.Map(problems, func(p Problem) string { return p.Text }), "; ")
 }

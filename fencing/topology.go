@@ -69,8 +69,7 @@ func (t Topology) matches(target string, attrs map[string]string) (bool, *Proble
 		value, ok := attrs[t.Attribute]
 		return ok && value == t.Value, nil
 	default:
-		p := problemf(t.Name, "specifies no target: add target, target-pattern or target-attribute")
-		return false, &p
+		return false, new(problemf(t.Name, "specifies no target: add target, target-pattern or target-attribute"))
 	}
 }
 

@@ -174,8 +174,7 @@ func (m *Member) refresh() {
 	if len(m.todo) > 0 {
 		return // it would tell of what is not carried out yet
 	}
-	v := m.node.View()
-	m.view.Store(&v)
+	m.view.Store(new(m.node.View()))
 }
 
 // workTime is how long the application may keep the loop, but for one entry or snapshot.

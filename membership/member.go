@@ -126,8 +126,7 @@ func open(ctx context.Context, cfg Config, id identity, d disk, stored core.Stor
 		eventsCh: make(chan core.Event), waiters: map[uint64]chan<- reply{}, watchers: map[chan core.View]struct{}{},
 		stop: make(chan struct{}), done: make(chan struct{}), storageD: make(chan struct{}),
 	}
-	v := node.View()
-	m.view.Store(&v)
+	m.view.Store(new(node.View()))
 	first := m.restoreFirst(node.Begin())
 	if cfg.Voice != nil {
 		cfg.Voice.yield(m)

@@ -1,6 +1,9 @@
 package policy
 
-import "slices"
+import (
+	"cmp"
+	"slices"
+)
 
 // fenceNode decides that a node must be fenced before anyone relies on it. For
 // guest nodes that means to recover what runs them. The first reason stays.
@@ -30,9 +33,7 @@ func (m *model) fenceNode(n *node, why string, priorityDelay bool) {
 
 func (n *node) markUnclean(why string) {
 	n.unclean = true
-	if n.uncleanWhy == "" {
-		n.uncleanWhy = why
-	}
+	n.uncleanWhy = cmp.Or(n.uncleanWhy, why)
 }
 
 // whyUnclean says what is wrong with an unclean node.

@@ -153,9 +153,9 @@ func (l *notifyLists) env(m *model, clone *resource) map[string]string {
 			}
 			ids, names = append(ids, id), append(names, nodeName(e.n))
 		}
-		t["notify_"+name+"_resource"] = either(strings.Join(ids, " "), " ")
+		t["notify_"+name+"_resource"] = cmp.Or(strings.Join(ids, " "), " ")
 		if nodes {
-			t["notify_"+name+"_uname"] = either(strings.Join(names, " "), " ")
+			t["notify_"+name+"_uname"] = cmp.Or(strings.Join(names, " "), " ")
 		}
 	}
 	for _, task := range []string{TaskStart, TaskStop, TaskPromote, TaskDemote} {
@@ -176,8 +176,8 @@ func (l *notifyLists) env(m *model, clone *resource) map[string]string {
 			available = append(available, n.name)
 		}
 	}
-	t["notify_available_uname"] = either(strings.Join(available, " "), " ")
-	t["notify_all_uname"] = either(strings.Join(all, " "), " ")
+	t["notify_available_uname"] = cmp.Or(strings.Join(available, " "), " ")
+	t["notify_all_uname"] = cmp.Or(strings.Join(all, " "), " ")
 	return t
 }
 

@@ -1,5 +1,7 @@
 package policy
 
+import "slices"
+
 // probeNode asks the agents on a node what is there, as far as that is not
 // known.
 func (m *model) probeNode(n *node) {
@@ -141,12 +143,7 @@ func (m *model) mayProbe(r *resource, n *node) bool {
 // runsGuest tells whether the resource (or something it launches) runs a guest
 // node.
 func (r *resource) runsGuest() bool {
-	for _, l := range r.launches {
-		if l.connection && l.guest != nil || l.runsGuest() {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(r.launches, func(l *resource) bool { return l.connection && l.guest != nil || l.runsGuest() })
 }
 
 // guestMayProbe is false while a guest node is not there or about to go.

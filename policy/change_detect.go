@@ -1,6 +1,9 @@
 package policy
 
-import "slices"
+import (
+	"cmp"
+	"slices"
+)
 
 // checkDefinitions looks for operations whose definition has changed since they
 // ran, and for history of resources that are gone.
@@ -101,7 +104,7 @@ func (m *model) keepsMonitor(r *resource, n *node, ops []*OpRecord, i int) bool 
 		return false
 	}
 	start := *ops[0]
-	start.Operation = either(start.DigestsOf, start.Operation)
+	start.Operation = cmp.Or(start.DigestsOf, start.Operation)
 	d := m.compareDigests(r, n, &start)
 	return d == digestChanged || d == digestRestart
 }

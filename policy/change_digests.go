@@ -1,6 +1,7 @@
 package policy
 
 import (
+	"cmp"
 	"crypto/md5"
 	"encoding/hex"
 	"maps"
@@ -242,13 +243,8 @@ func (m *model) onlySecretsChanged(r *resource, n *node, o *OpRecord) bool {
 	if o.SecureDigest == "" {
 		return false
 	}
-	features := o.FeatureSet
-	if features == "" {
-		features = m.st.FeatureSet
-	}
+	features := cmp.Or(o.FeatureSet, m.st.FeatureSet)
 	return m.secureDigest(r, n, opKey{o.Operation, o.IntervalMS}, o.SecureParams, features) == o.SecureDigest
 }
 
 func itoa(v int64) string { return strconv.FormatInt(v, 10) }
-
-func lowerText(s string) string { return strings.ToLower(s) }

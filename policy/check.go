@@ -1,6 +1,7 @@
 package policy
 
 import (
+	"cmp"
 	"fmt"
 	"regexp"
 	"slices"
@@ -69,9 +70,9 @@ func (k *checker) nodes() {
 		if n.ID == "" {
 			k.errorf(n.Name, n.Pos, "a node has no id")
 		}
-		name := strings.ToLower(either(n.Name, n.ID))
+		name := strings.ToLower(cmp.Or(n.Name, n.ID))
 		if names[name] {
-			k.errorf(name, n.Pos, "node %q is configured twice", either(n.Name, n.ID))
+			k.errorf(name, n.Pos, "node %q is configured twice", cmp.Or(n.Name, n.ID))
 		}
 		names[name] = true
 		switch strings.ToLower(n.Type) {

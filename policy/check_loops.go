@@ -1,6 +1,7 @@
 package policy
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 	"strings"
@@ -30,9 +31,9 @@ func (k *checker) loops() {
 	var followers []*Colocation
 	for _, x := range k.cfg.Constraints {
 		if c := x.Order; c != nil && len(c.Sets) == 0 && (c.Kind == "" || c.Kind == "Mandatory") && (c.Score == "" || strings.TrimPrefix(c.Score, "+") == "INFINITY") {
-			first, then := either(c.FirstAction, TaskStart), either(c.ThenAction, either(c.FirstAction, TaskStart))
+			first, then := cmp.Or(c.FirstAction, TaskStart), cmp.Or(c.ThenAction, cmp.Or(c.FirstAction, TaskStart))
 			key := then + " " + c.Then
-			key = either(firstMember[key], key)
+			key = cmp.Or(firstMember[key], key)
 			orders[key] = append(orders[key], bond{c.ID, key, first + " " + c.First, c.Pos})
 		}
 		if c := x.Colocation; c != nil && (c.WithRole == string(RolePromoted) || c.WithRole == "Master") && c.ResourceRole == "" && strings.TrimPrefix(c.Score, "+") == "INFINITY" {
@@ -69,7 +70,7 @@ func (k *checker) recoveryLoops(orders map[string][]bond) {
 	for _, x := range k.cfg.Constraints {
 		if c := x.Order; c != nil {
 			oneWay[c.ID] = c.Symmetrical != "" && !IsTrue(c.Symmetrical)
-			if either(c.FirstAction, TaskStart) == TaskStart && c.ThenAction == TaskStop && c.Kind != "Serialize" {
+			if cmp.Or(c.FirstAction, TaskStart) == TaskStart && c.ThenAction == TaskStop && c.Kind != "Serialize" {
 				awaiting = append(awaiting, c)
 			}
 		}

@@ -1,6 +1,7 @@
 package policy
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 )
@@ -196,9 +197,7 @@ func (m *model) fillPair(table map[string]string, p *Pair) {
 		if target == nil {
 			return
 		}
-		if name == "" {
-			name = target.Name
-		}
+		name = cmp.Or(name, target.Name)
 		value, noValue = target.Value, target.NoValue
 	}
 	if name == "" || noValue {

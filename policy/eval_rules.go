@@ -1,6 +1,7 @@
 package policy
 
 import (
+	"cmp"
 	"strconv"
 	"strings"
 	"time"
@@ -28,7 +29,7 @@ func (m *model) evalRule(r *Rule, ctx *ruleContext) bool {
 	ctx.steps, ctx.cut = 0, false
 	met := m.evalNested(r, ctx, 0)
 	if ctx.cut {
-		m.problem(false, either(r.ID, r.IDRef), r.Pos, "rule %q refers to itself or to too many other rules: unevaluated rules are treated as false; reduce its references", either(r.ID, r.IDRef))
+		m.problem(false, cmp.Or(r.ID, r.IDRef), r.Pos, "rule %q refers to itself or to too many other rules: unevaluated rules are treated as false; reduce its references", cmp.Or(r.ID, r.IDRef))
 	}
 	return met
 }

@@ -1,6 +1,7 @@
 package policy
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -74,8 +75,8 @@ func (f *fixture) statusLine(w []string) (err error) {
 
 func (f *fixture) node(name, state string, options []Pair) {
 	n := f.configuredNode(name)
-	n.Kind, n.Score = either(attr(options, "kind"), n.Kind), either(attr(options, "score"), n.Score)
-	n.Type = either(attr(options, "type"), n.Type)
+	n.Kind, n.Score = cmp.Or(attr(options, "kind"), n.Kind), cmp.Or(attr(options, "score"), n.Score)
+	n.Type = cmp.Or(attr(options, "type"), n.Type)
 	if state == "unseen" {
 		return
 	}
@@ -265,7 +266,7 @@ func (f *fixture) finishHistory(m *model, r *resource, n *node, s *NodeState) {
 	}
 	for j := range ops {
 		d := m.digestParams(r, n, opKey{ops[j].Operation, ops[j].IntervalMS})
-		ops[j].Digest = either(ops[j].Digest, d.main)
+		ops[j].Digest = cmp.Or(ops[j].Digest, d.main)
 		addAgentDigests(&ops[j], r.cfg.Type, d.all)
 	}
 	h := historyOf(s, id, r.cfg)

@@ -1,6 +1,10 @@
 package policy
 
-import "slices"
+import (
+	"slices"
+
+	"github.com/holdfast-ha/holdfast/internal/lists"
+)
 
 // lookup finds the resource that a constraint names. The name of what is
 // cloned, known from the history only, stands for the clone.
@@ -20,13 +24,7 @@ func (m *model) referrers(id string) ([]string, bool) {
 		return list, true
 	}
 	if t := m.tags[id]; t != nil && len(t.Members) > 0 {
-		var list []string
-		for _, x := range t.Members {
-			if !slices.Contains(list, x) {
-				list = append(list, x)
-			}
-		}
-		return list, true
+		return lists.Distinct(t.Members), true
 	}
 	return nil, false
 }

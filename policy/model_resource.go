@@ -1,6 +1,9 @@
 package policy
 
-import "slices"
+import (
+	"cmp"
+	"slices"
+)
 
 // resource is one resource or one instance of one, with what was read of it,
 // where it shall be, and which actions that takes. Groups, clones, their
@@ -174,12 +177,7 @@ func (r *resource) any(f func(*resource) bool) bool {
 	if f(r) {
 		return true
 	}
-	for _, c := range r.children {
-		if c.any(f) {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(r.children, func(c *resource) bool { return c.any(f) })
 }
 
 func (r *resource) anyBlocked() bool { return r.any(func(x *resource) bool { return x.blocked }) }
@@ -299,10 +297,7 @@ func (r *resource) placed() bool {
 
 // historyName is the id in fail counts and attributes.
 func (r *resource) historyName() string {
-	if r.historyID != "" {
-		return r.historyID
-	}
-	return r.id
+	return cmp.Or(r.historyID, r.id)
 }
 
 // targetRole is the role that the administrator asks for at most; unknown if

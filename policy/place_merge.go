@@ -3,7 +3,10 @@ package policy
 // How the preferences of colocated resources reach each other: a resource that
 // others depend on also wants to be where they like to be.
 
-import "slices"
+import (
+	"slices"
+	"strings"
+)
 
 // marker stands for "not to be chosen because of this merging".
 const marker = -100000000
@@ -252,10 +255,10 @@ func (m *model) attrOf(n *node, name string, r *resource) (string, bool) {
 		}
 	}
 	if name == "#uname" {
-		return lowerText(n.name), true
+		return strings.ToLower(n.name), true
 	}
 	v, ok := n.attrs[name]
-	return lowerText(v), ok
+	return strings.ToLower(v), ok
 }
 
 // readsHost tells whether attributes of a guest are those of its host.

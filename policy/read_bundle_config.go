@@ -1,6 +1,7 @@
 package policy
 
 import (
+	"cmp"
 	"fmt"
 	"net/netip"
 	"strings"
@@ -48,7 +49,7 @@ func readBundleText(c *Resource) *bundleText {
 		case p.Range != "":
 			t.ports = append(t.ports, [2]string{p.Range, p.Range})
 		case p.Port != "":
-			t.ports = append(t.ports, [2]string{p.Port, either(p.InternalPort, p.Port)})
+			t.ports = append(t.ports, [2]string{p.Port, cmp.Or(p.InternalPort, p.Port)})
 		}
 	}
 	for i := range c.Children {
@@ -76,7 +77,7 @@ func (t *bundleText) addPrivateMounts() {
 	t.ports = append(t.ports, [2]string{t.controlPort(), t.controlPort()})
 }
 
-func (t *bundleText) controlPort() string { return either(t.port, "3121") }
+func (t *bundleText) controlPort() string { return cmp.Or(t.port, "3121") }
 
 // bundleAddresses counts up from the first address.
 func bundleAddresses(first string, count int) []string {
@@ -186,7 +187,7 @@ func (t *bundleText) addressConfig(address string) *Resource {
 	if t.nic != "" {
 		params = append(params, pairs("nic", t.nic)...)
 	}
-	params = append(params, pairs("cidr_netmask", either(t.netmask, "32"))...)
+	params = append(params, pairs("cidr_netmask", cmp.Or(t.netmask, "32"))...)
 	return &Resource{
 		ID: t.id + "-ip-" + xmlName(address), Class: "ocf", Provider: "heartbeat", Type: "IPaddr2",
 		Params:     []NVSet{{Pairs: params}},

@@ -1,6 +1,7 @@
 package policy
 
 import (
+	"cmp"
 	"fmt"
 	"strconv"
 )
@@ -37,7 +38,7 @@ func (m *model) unpackBundle(r *resource) bool {
 	if v, ok := attrGiven(spec.Container, "replicas-per-host"); ok {
 		b.perHost = intAtLeast(v, 1)
 	}
-	b.promotedMax = intAtLeast(either(attr(spec.Container, "promoted-max"), attr(spec.Container, "masters")), 0)
+	b.promotedMax = intAtLeast(cmp.Or(attr(spec.Container, "promoted-max"), attr(spec.Container, "masters")), 0)
 	t.replicas = m.limitInstances(r, max(1, b.promotedMax), maxReplicas)
 	if v, ok := attrGiven(spec.Container, "replicas"); ok {
 		t.replicas = m.limitInstances(r, intAtLeast(v, 1), maxReplicas)
@@ -126,7 +127,7 @@ func (m *model) addReplica(r *resource, t *bundleText, addresses []string, k int
 	if m.byID[id] != nil {
 		id = fmt.Sprintf("holdfast-internal-%s-remote-%d", p.child.id, k)
 	}
-	addr := either(addresses[k], "#uname")
+	addr := cmp.Or(addresses[k], "#uname")
 	conn := connectionConfig(id, pairs("internal_rsc", "true", "container", p.container.id), pairs("addr", addr, "port", t.controlPort()))
 	if p.conn = add(conn); p.conn == nil {
 		return false

@@ -1,6 +1,7 @@
 package policy
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 	"strings"
@@ -111,10 +112,7 @@ func (m *model) readNodes() {
 			return
 		}
 		score, _ := m.colours.parseScore(c.Score, 0)
-		name := c.Name
-		if name == "" {
-			name = c.ID
-		}
+		name := cmp.Or(c.Name, c.ID)
 		if m.nodeNamed[strings.ToLower(name)] != nil {
 			m.problem(false, name, c.Pos, "several nodes are called %q", name)
 		}

@@ -1,6 +1,7 @@
 package policy
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 )
@@ -82,7 +83,7 @@ func guestConfig(c *Resource) *Resource {
 	}
 	g := connectionConfig(name, own, params)
 	g.Operations.List = append(g.Operations.List, Op{
-		Name: TaskStart, Interval: "0", Attributes: pairs("timeout", either(meta["remote-connect-timeout"], "60s")),
+		Name: TaskStart, Interval: "0", Attributes: pairs("timeout", cmp.Or(meta["remote-connect-timeout"], "60s")),
 	})
 	g.Pos = c.Pos
 	return g

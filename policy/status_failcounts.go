@@ -3,6 +3,7 @@ package policy
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/holdfast-ha/holdfast/internal/mapkeys"
@@ -275,7 +276,7 @@ func (rd *reading) clearRoleFailure(o OpRecord) {
 	if o.Digest == "" || o.Digest == RestartAsked {
 		return
 	}
-	o.Operation = either(o.DigestsOf, o.Operation)
+	o.Operation = cmp.Or(o.DigestsOf, o.Operation)
 	m.deferred = append(m.deferred, func() {
 		if d := m.compareDigests(r, n, &o); !r.activeOn(n) && (d == digestRestart || d == digestChanged) {
 			m.clearFailCount(r, n, "resource parameters have changed")
@@ -296,12 +297,7 @@ func (m *model) clearFailCount(r *resource, n *node, why string) *action {
 
 // clearingScheduled tells whether the failures will be forgotten.
 func (r *resource) clearingScheduled(n *node) bool {
-	for _, a := range r.with(opKey{TaskClearFailCount, 0}) {
-		if a.node == n {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(r.with(opKey{TaskClearFailCount, 0}), func(a *action) bool { return a.node == n })
 }
 
 // reachedThreshold tells whether a resource failed too often on a node.

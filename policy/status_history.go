@@ -358,10 +358,7 @@ func (m *model) registerRecurring(r *resource, n *node, ops []*OpRecord) {
 
 // key names the operation of an entry.
 func (o *OpRecord) key() string {
-	if o.Key != "" {
-		return o.Key
-	}
-	return o.ID
+	return cmp.Or(o.Key, o.ID)
 }
 
 // opText is how people know an operation: "monitor every 10s".

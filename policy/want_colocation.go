@@ -1,5 +1,7 @@
 package policy
 
+import "cmp"
+
 // colocation says that the dependent goes where the primary is, or stays away.
 type colocation struct {
 	id        string
@@ -130,7 +132,7 @@ func (m *model) colocateInside(c *Colocation, s *ResourceSet, score int) {
 	}
 	add := func(dep, pri *resource) {
 		m.addColocation(&colocation{
-			id: either(s.ID, c.ID), pos: c.Pos, dependent: dep, primary: pri, score: score,
+			id: cmp.Or(s.ID, c.ID), pos: c.Pos, dependent: dep, primary: pri, score: score,
 			depRole: setRole, priRole: setRole, influence: influenceOf(c.Influence, dep), explicit: true,
 		})
 	}
@@ -178,9 +180,7 @@ func (m *model) addColocation(c *colocation) {
 	if c.score == 0 || c.dependent == c.primary {
 		return
 	}
-	if c.attribute == "" {
-		c.attribute = "#uname"
-	}
+	c.attribute = cmp.Or(c.attribute, "#uname")
 	c.dependent.thisWith = insertColocation(c.dependent.thisWith, c, byPrimary)
 	c.primary.withThis = insertColocation(c.primary.withThis, c, byDependent)
 	if c.score <= -infinity {

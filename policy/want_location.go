@@ -1,6 +1,7 @@
 package policy
 
 import (
+	"cmp"
 	"regexp"
 	"slices"
 	"strings"
@@ -29,7 +30,7 @@ func (m *model) readLocation(c *Location) {
 		for _, s := range m.expandSets(c.Sets, c.ID, c.Pos) {
 			list, complete := m.members(&s, c.ID, c.Pos)
 			for _, r := range list {
-				m.addLocation(c, r, either(s.Score, c.Score), either(s.Role, c.Role), nil)
+				m.addLocation(c, r, cmp.Or(s.Score, c.Score), cmp.Or(s.Role, c.Role), nil)
 			}
 			if !complete {
 				return
@@ -51,13 +52,6 @@ func (m *model) readLocation(c *Location) {
 	default:
 		m.missing(c.Resource, c.ID, c.Pos)
 	}
-}
-
-func either(a, b string) string {
-	if a != "" {
-		return a
-	}
-	return b
 }
 
 // readPattern applies a constraint to the top-level resources whose names

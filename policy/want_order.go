@@ -1,6 +1,9 @@
 package policy
 
-import "strings"
+import (
+	"cmp"
+	"strings"
+)
 
 // ordering asks that one operation runs before another. Its sides name
 // resources and operations, or single actions; actions are looked up when all
@@ -209,8 +212,8 @@ func (m *model) readOrder(c *Order) {
 		return
 	}
 	kind := m.orderKind(c.Kind, c.Score, c.ID, c.Pos)
-	firstAction := either(strings.ToLower(c.FirstAction), TaskStart)
-	thenAction := either(strings.ToLower(c.ThenAction), firstAction)
+	firstAction := cmp.Or(strings.ToLower(c.FirstAction), TaskStart)
+	thenAction := cmp.Or(strings.ToLower(c.ThenAction), firstAction)
 	sets := c.Sets
 	if len(sets) == 0 && (m.isCollection(c.First) || m.isCollection(c.Then)) {
 		sets = []ResourceSet{m.asSet(c.First, "", c.FirstAction), m.asSet(c.Then, "", c.ThenAction)}

@@ -1,6 +1,9 @@
 package policy
 
-import "strings"
+import (
+	"cmp"
+	"strings"
+)
 
 // orderSet is one set of an order with its defaults filled in.
 type orderSet struct {
@@ -37,7 +40,7 @@ func (m *model) readOrderSets(c *Order, sets []ResourceSet, kind orderKind) {
 }
 
 func (m *model) orderSet(c *Order, s *ResourceSet, kind orderKind) (*orderSet, bool) {
-	o := &orderSet{id: either(s.ID, c.ID), kind: kind, action: either(strings.ToLower(s.Action), TaskStart)}
+	o := &orderSet{id: cmp.Or(s.ID, c.ID), kind: kind, action: cmp.Or(strings.ToLower(s.Action), TaskStart)}
 	if s.Kind != "" || s.Score != "" {
 		o.kind = m.orderKind(s.Kind, s.Score, c.ID, c.Pos)
 	}

@@ -176,12 +176,7 @@ func (m *model) withoutTicket(r *resource, u *ticketUse) {
 // ticketForbidsPromotion tells whether a lost ticket keeps a clone from having
 // promoted instances.
 func (r *resource) ticketForbidsPromotion() bool {
-	for _, u := range r.tickets {
-		if u.role == promoted && !u.ticket.held() {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(r.tickets, func(u *ticketUse) bool { return u.role == promoted && !u.ticket.held() })
 }
 
 // ticketAgainstPromotion returns a ticket that keeps an instance from being promoted, or nil. The constraint

@@ -7,6 +7,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/agents"
 	"github.com/holdfast-ha/holdfast/agents/internal/outcome"
+	"github.com/holdfast-ha/holdfast/internal/lists"
 )
 
 // describe is the status with the latest answers of the checks.
@@ -35,12 +36,7 @@ func (d *director) describe() Status {
 func (d *director) health() agents.Result {
 	st := d.status
 	count := fmt.Sprintf("%d of %d servers are healthy", st.Good, len(st.Servers))
-	notFailed := 0
-	for _, s := range st.Servers {
-		if s.State != Failed {
-			notFailed++
-		}
-	}
+	notFailed := lists.Count(st.Servers, func(s ServerStatus) bool { return s.State != Failed })
 	unforwarded := d.cannotForward()
 	unanswered, _ := d.unanswered()
 	switch {

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/holdfast-ha/holdfast/agents/balance/internal/nft"
+	"github.com/holdfast-ha/holdfast/internal/lists"
 	"github.com/holdfast-ha/holdfast/internal/plain"
 )
 
@@ -215,11 +216,6 @@ func virtuals(all []passage) string {
 	return plain.Few(distinct(all, func(p passage) string { return p.virtual.String() }), 3)
 }
 
-func distinct(all []passage, text func(passage) string) (texts []string) {
-	for _, p := range all {
-		if t := text(p); !slices.Contains(texts, t) {
-			texts = append(texts, t)
-		}
-	}
-	return texts
+func distinct(all []passage, text func(passage) string) []string {
+	return lists.Distinct(lists.Map(all, text))
 }

@@ -8,6 +8,8 @@ import (
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/holdfast-ha/holdfast/internal/lists"
 )
 
 // released makes sure, once nothing is mounted on the directory, that nobody on
@@ -143,10 +145,7 @@ func (u *unmounting) usersOf(left remains) []string {
 		}
 	}
 	if len(left.copies) > 0 {
-		texts := make([]string, len(left.copies))
-		for i, c := range left.copies {
-			texts[i] = c.String()
-		}
+		texts := lists.Strings(left.copies)
 		who = append(who, "it is mounted in the mount namespace of "+strings.Join(texts, ", "))
 	}
 	if u.src.dev != 0 && u.src.kind == block {

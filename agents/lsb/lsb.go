@@ -14,6 +14,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/agents"
 	"github.com/holdfast-ha/holdfast/agents/internal/params"
+	"github.com/holdfast-ha/holdfast/internal/lists"
 )
 
 // Runner runs a program as agents are run: bounded in time, and with its last words as the
@@ -86,10 +87,7 @@ func (a *Agent) answer(ctx context.Context, req agents.Request) agents.Result {
 	}
 	path, err := a.script(req.Agent.Type)
 	if err != nil {
-		var names []string
-		for _, s := range a.List() {
-			names = append(names, s.Type)
-		}
+		names := lists.Map(a.List(), func(s agents.Spec) string { return s.Type })
 		return agents.Result{Status: agents.NotInstalled, Code: agents.ErrInstalled, Reason: err.Error() + params.Meant(req.Agent.Type, names)}
 	}
 	limited, cancel := context.WithTimeout(ctx, req.Timeout)

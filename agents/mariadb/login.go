@@ -29,8 +29,7 @@ const socketLogin = "ALTER USER root@localhost IDENTIFIED VIA unix_socket OR mys
 func (a *Agent) local(ctx context.Context, s settings) (session, error) {
 	c, err := a.connectOwn(ctx, s, "root", "", "unix", s.socket)
 	if h := a.holds.Of(s.name); rootRefused(err) {
-		now := time.Now()
-		h.refusedAt.Store(&now)
+		h.refusedAt.Store(new(time.Now()))
 	} else if err == nil {
 		h.refusedAt.Store(nil)
 	}
@@ -138,8 +137,7 @@ func roleUnknown(s settings, root, replication error) error {
 // a replica would diverge by it, and a primary might wait for a replica that can not connect yet.
 func rootRemedy(refusal error, replica bool) string {
 	statement := socketLogin
-	var e *mysql.MySQLError
-	if errors.As(refusal, &e) && e.Number == 4151 { // ER_ACCOUNT_HAS_BEEN_LOCKED
+	if e, ok := errors.AsType[*mysql.MySQLError](refusal); ok && e.Number == 4151 { // ER_ACCOUNT_HAS_BEEN_LOCKED
 		statement = "ALTER USER root@localhost ACCOUNT UNLOCK"
 	}
 	effect := "no failover is possible"

@@ -37,7 +37,7 @@ func (s *settings) probe(ctx context.Context, n Node) error {
 	if err == nil {
 		c.close()
 	}
-	if e := new(net.OpError); errors.As(err, &e) && e.Op == "dial" {
+	if e, ok := errors.AsType[*net.OpError](err); ok && e.Op == "dial" {
 		return e
 	}
 	return nil

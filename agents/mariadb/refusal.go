@@ -14,8 +14,7 @@ func inWords(err error) string {
 		return ""
 	}
 	text := plain.LastLines(err.Error(), 1)
-	var e *mysql.MySQLError
-	if errors.As(err, &e) && remedy(e.Number) != "" {
+	if e, ok := errors.AsType[*mysql.MySQLError](err); ok && remedy(e.Number) != "" {
 		text += ": " + remedy(e.Number)
 	}
 	return text

@@ -9,6 +9,8 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+
+	"github.com/holdfast-ha/holdfast/internal/lists"
 )
 
 // table is one whose rows are copied.
@@ -184,9 +186,5 @@ func appendValues(text []byte, columns []column, values []sql.Null[[]byte]) []by
 }
 
 func list(columns []column, word func(column) string) string {
-	words := make([]string, len(columns))
-	for i, c := range columns {
-		words[i] = word(c)
-	}
-	return strings.Join(words, ", ")
+	return strings.Join(lists.Map(columns, word), ", ")
 }

@@ -2,6 +2,7 @@ package ocf
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/xml"
 	"errors"
 	"fmt"
@@ -98,9 +99,7 @@ func (p xmlParameter) parameter() agents.Parameter {
 		Reloadable: truth(p.Reloadable), Deprecated: p.Deprecated != nil || truth(p.DeprecatedA),
 		Secret: secretive.Name(p.Name), // the API has no way to say it
 	}
-	if out.Type == "" {
-		out.Type = "string"
-	}
+	out.Type = cmp.Or(out.Type, "string")
 	for _, o := range p.Content.Options {
 		out.Options = append(out.Options, o.Value)
 	}

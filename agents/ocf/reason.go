@@ -1,6 +1,7 @@
 package ocf
 
 import (
+	"cmp"
 	"fmt"
 	"regexp"
 	"strings"
@@ -72,10 +73,7 @@ func lastWords(text string) string {
 			graveLine = m[1]
 		}
 	}
-	if graveLine != "" {
-		return graveLine
-	}
-	return line
+	return cmp.Or(graveLine, line)
 }
 
 // clean makes one printable line of bounded length.

@@ -65,7 +65,7 @@ func (a *Agent) obstacle(ctx context.Context, op operation, c session, primary b
 		brief, cancel := context.WithTimeout(ctx, time.Second)
 		p, err := op.s.ask(brief, n.Address, a.port(op.s))
 		cancel()
-		if refusal := new(pgconn.PgError); errors.As(err, &refusal) && refusal.Code == "28P01" && row[1] != "" {
+		if refusal, ok := errors.AsType[*pgconn.PgError](err); ok && refusal.Code == "28P01" && row[1] != "" {
 			return fmt.Errorf("the role %s has another password: store that password with 'crm secret set'", op.s.replUser)
 		} else if err == nil && !p.replica && n.Name != op.Node {
 			return fmt.Errorf("the server on %s is also a primary", n.Name)

@@ -182,10 +182,7 @@ func (a *Agent) fillArchive(ctx context.Context, op operation, rec Record, fork 
 	if rec.Archive == nil && fork == endless { // a primary of release 0.4 does not say what it archives
 		own = w.forkSegment()
 	}
-	var names []string
-	for _, waiting := range due {
-		names = append(names, waiting.segment)
-	}
+	names := lists.Map(due, func(waiting readySegment) string { return waiting.segment })
 	for at := complete; primary && at < own; at += w.segment {
 		names = append(names, w.name(at))
 	}

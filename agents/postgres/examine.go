@@ -44,7 +44,7 @@ func (a *Agent) unlikePrimary(ctx context.Context, op operation) string {
 	}
 	defer c.close()
 	mine, theirs, node, err := a.offers(ctx, op, c, true)
-	if e := new(pgconn.PgError); errors.As(err, &e) && e.Code == "42501" { // insufficient privilege
+	if e, ok := errors.AsType[*pgconn.PgError](err); ok && e.Code == "42501" { // insufficient privilege
 		return op.s.replUser + " is not a superuser, so this node's configuration is not compared with the primary's, and pg_rewind may fail"
 	}
 	if err != nil {

@@ -8,7 +8,6 @@ import (
 	"hash/crc32"
 	"os"
 	"path/filepath"
-	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -198,10 +197,7 @@ func (c session) logicalSlots(ctx context.Context, node string, replica bool) (s
 }
 
 func slotNamed(slots []logicalSlot, name string) (logicalSlot, bool) {
-	if i := slices.IndexFunc(slots, func(s logicalSlot) bool { return s.name == name }); i >= 0 {
-		return slots[i], true
-	}
-	return logicalSlot{}, false
+	return lists.Find(slots, func(s logicalSlot) bool { return s.name == name })
 }
 
 // obsolete reports whether a replica's slot is a useless copy, or prevents a new one. Users' own slots on a replica stay.

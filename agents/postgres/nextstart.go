@@ -129,8 +129,7 @@ func (c session) hbaError(ctx context.Context) string {
 
 // fileError is the server's message if it could not open a file, and otherwise "".
 func fileError(err error) string {
-	var e *pgconn.PgError
-	if errors.As(err, &e) && slices.Contains([]string{"58P01", "42501", "42809"}, e.Code) { // missing, forbidden, a folder
+	if e, ok := errors.AsType[*pgconn.PgError](err); ok && slices.Contains([]string{"58P01", "42501", "42809"}, e.Code) { // missing, forbidden, a folder
 		return e.Message
 	}
 	return ""

@@ -56,7 +56,7 @@ func (a *Agent) promote(ctx context.Context, op operation) error {
 	}
 	defer again.close()
 	err = a.promoteBy(ctx, op, again, r)
-	if refusal := (*pgconn.PgError)(nil); errors.As(err, &refusal) && refusal.Code == notInRecovery { // the first request has just taken effect
+	if refusal, ok := errors.AsType[*pgconn.PgError](err); ok && refusal.Code == notInRecovery { // the first request has just taken effect
 		err = a.promoteBy(ctx, op, again, r)
 	}
 	return err

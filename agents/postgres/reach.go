@@ -85,7 +85,7 @@ func (a *Agent) tryServer(ctx context.Context, op operation, n Node) string {
 	if err == nil {
 		c.close()
 	}
-	if invalid := new(tls.CertificateVerificationError); errors.As(err, &invalid) {
+	if invalid, ok := errors.AsType[*tls.CertificateVerificationError](err); ok {
 		return invalid.Error()
 	}
 	if refusal := loginRefusal(err); refusal != nil && refusal.Code == "28000" { // a wrong password is this node's fault

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/holdfast-ha/holdfast/agents"
+	"github.com/holdfast-ha/holdfast/internal/lists"
 	"github.com/holdfast-ha/holdfast/internal/nearest"
 )
 
@@ -62,11 +63,7 @@ func (s Set) shipped() []named {
 
 // BuiltInNames lists the types of class "holdfast" that every daemon has.
 func BuiltInNames() []string {
-	var names []string
-	for _, b := range (Set{}).shipped() {
-		names = append(names, b.name)
-	}
-	return names
+	return lists.Map((Set{}).shipped(), func(b named) string { return b.name })
 }
 
 // builtIn lists all agents of class "holdfast", including the one for demos and tests.

@@ -168,8 +168,7 @@ func (a *Agent) cancelJob(path dbus.ObjectPath) {
 		_, err := l.call(ctx, path, jobIface+".Cancel")
 		return err
 	})
-	var e dbus.Error
-	if errors.As(err, &e) && (e.Name == "org.freedesktop.DBus.Error.UnknownObject" || e.Name == "org.freedesktop.systemd1.NoSuchJob") {
+	if e, ok := errors.AsType[dbus.Error](err); ok && (e.Name == "org.freedesktop.DBus.Error.UnknownObject" || e.Name == "org.freedesktop.systemd1.NoSuchJob") {
 		return // it ended by itself
 	}
 	if err != nil {

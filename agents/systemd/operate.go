@@ -240,8 +240,7 @@ func refused(err error) agents.Result {
 // the deadline, where it says what the unit is doing now.
 func (a *Agent) gaveUp(ctx context.Context, verb string, u unit, err error) agents.Result {
 	if ctx.Err() == nil {
-		var e dbus.Error
-		if errors.As(err, &e) && e.Name == busName+".NoSuchUnit" {
+		if e, ok := errors.AsType[dbus.Error](err); ok && e.Name == busName+".NoSuchUnit" {
 			return refused(&missingUnit{u.name, "is not installed on this node"})
 		}
 		return agents.Result{Status: agents.Failed, Code: agents.ErrGeneric, Reason: fmt.Sprintf("%s of %s: %v", verb, u.name, err)}

@@ -14,6 +14,7 @@ import (
 	"github.com/holdfast-ha/holdfast/agents"
 	"github.com/holdfast-ha/holdfast/agents/internal/outcome"
 	"github.com/holdfast-ha/holdfast/agents/internal/params"
+	"github.com/holdfast-ha/holdfast/internal/lists"
 )
 
 // validateMAC refuses a virtual MAC that cannot be on the interface, or is a real one.
@@ -90,11 +91,7 @@ func noInterface(table []iface, name string) error {
 }
 
 func names(table []iface) []string {
-	all := make([]string, len(table))
-	for n, i := range table {
-		all[n] = i.name
-	}
-	return all
+	return lists.Map(table, func(i iface) string { return i.name })
 }
 
 // connected is a network that an interface reaches without a gateway.

@@ -12,6 +12,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/agents"
 	"github.com/holdfast-ha/holdfast/agents/internal/outcome"
+	"github.com/holdfast-ha/holdfast/internal/lists"
 	"github.com/holdfast-ha/holdfast/internal/secondaries"
 )
 
@@ -211,10 +212,7 @@ func (cfg config) judge(table []iface) agents.Result {
 		return r
 	}
 	if len(here) > 1 {
-		var on []string
-		for _, f := range here {
-			on = append(on, f.iface.name)
-		}
+		on := lists.Map(here, func(f found) string { return f.iface.name })
 		return outcome.Of(agents.ErrGeneric, "%s is on this node more than once: on %s", cfg.ip, strings.Join(on, " and "))
 	}
 	if f := here[0]; f.entry.flags&unix.IFA_F_DADFAILED != 0 {

@@ -308,9 +308,7 @@ func (w *watch) account(ctx context.Context) {
 	if !r.known {
 		r.who = w.news.awaitBlame(ctx)
 	}
-	if r.who == "" {
-		r.who = "another program"
-	}
+	r.who = cmp.Or(r.who, "another program")
 	w.tell("%s was removed from %s by %s; %s", w.cfg.ip, r.from, r.who, r.outcome)
 	w.told[len(w.told)-1].Mended = r.mended
 }

@@ -103,10 +103,7 @@ func choose(names string) (chosen []setup, err error) {
 	if names == "" {
 		return setups, nil
 	}
-	var known []string
-	for _, s := range setups {
-		known = append(known, s.name)
-	}
+	known := lists.Map(setups, func(s setup) string { return s.name })
 	for name := range strings.SplitSeq(names, ",") {
 		if !slices.Contains(known, name) {
 			return nil, fmt.Errorf("-setups: %q is not one of %s", name, strings.Join(known, ", "))

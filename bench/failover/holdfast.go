@@ -8,6 +8,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/crm/api"
 	"github.com/holdfast-ha/holdfast/crm/hosts"
+	"github.com/holdfast-ha/holdfast/internal/lists"
 	"github.com/holdfast-ha/holdfast/internal/testcluster"
 )
 
@@ -61,12 +62,7 @@ func (h holdfast) settled(ctx context.Context, b *bed) error {
 		if err != nil {
 			return err
 		}
-		members := 0
-		for _, n := range s.Nodes {
-			if n.Phase == "member" && n.Membership == "up" {
-				members++
-			}
-		}
+		members := lists.Count(s.Nodes, func(n api.Node) bool { return n.Phase == "member" && n.Membership == "up" })
 		if members < 3 || s.Cluster.Voters < 3 || len(s.Pending)+len(s.Next)+len(s.Fencing) > 0 {
 			return fmt.Errorf("%s reports %d members, %d voters, and pending actions", host, members, s.Cluster.Voters)
 		}

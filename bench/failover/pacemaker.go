@@ -9,6 +9,7 @@ import (
 	"text/template"
 
 	"github.com/holdfast-ha/holdfast/crm/hosts"
+	"github.com/holdfast-ha/holdfast/internal/lists"
 )
 
 // pacemaker runs the agent pgsqlms (PAF) as its quick start for Debian says. The other agent that
@@ -101,10 +102,7 @@ func (p pacemaker) fill(text string, b *bed) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	var addresses []string
-	for _, host := range b.lab.Hosts() {
-		addresses = append(addresses, b.lab.Address(host, 0).String())
-	}
+	addresses := lists.Map(b.lab.Hosts(), func(host string) string { return b.lab.Address(host, 0).String() })
 	var out bytes.Buffer
 	err = t.Execute(&out, map[string]any{
 		"Token": p.token, "Addresses": addresses, "Version": b.version, "Address": serviceAddress, "Socket": hosts.FenceSocket,

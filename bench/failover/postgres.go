@@ -8,6 +8,8 @@ import (
 	"time"
 
 	"github.com/jackc/pgx/v5/pgconn"
+
+	"github.com/holdfast-ha/holdfast/internal/lists"
 )
 
 type postgres struct{}
@@ -88,9 +90,5 @@ func ask(ctx context.Context, conn *pgconn.PgConn, query string) ([]string, erro
 	if err != nil {
 		return nil, err
 	}
-	var column []string
-	for _, row := range results[0].Rows {
-		column = append(column, string(row[0]))
-	}
-	return column, nil
+	return lists.Map(results[0].Rows, func(row [][]byte) string { return string(row[0]) }), nil
 }

@@ -1,6 +1,7 @@
 package api
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"net/http"
@@ -92,9 +93,7 @@ func (c *Client) Restore(ctx context.Context, b *Backup, dry bool) (*Change, err
 // CleanupFencing forgets the failed fencings of a node, or of all when it is
 // empty.
 func (c *Client) CleanupFencing(ctx context.Context, node string) (*Change, error) {
-	if node == "" {
-		node = "-"
-	}
+	node = cmp.Or(node, "-")
 	return call[Change](ctx, c, http.MethodPost, "fencing/"+url.PathEscape(node)+"/cleanup", nil)
 }
 

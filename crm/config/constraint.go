@@ -7,6 +7,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/crm/internal/language/static"
 	"github.com/holdfast-ha/holdfast/crm/internal/language/syntax"
+	"github.com/holdfast-ha/holdfast/internal/lists"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -89,13 +90,7 @@ func (d *decoder) location(b instance) {
 }
 
 func count(all ...bool) int {
-	n := 0
-	for _, b := range all {
-		if b {
-			n++
-		}
-	}
-	return n
+	return lists.Count(all, func(b bool) bool { return b })
 }
 
 // checkPattern reports a pattern that is no regular expression.

@@ -34,12 +34,7 @@ func NewSet(docs ...Document) Set {
 
 // Document finds a document by name.
 func (s Set) Document(name string) (Document, bool) {
-	for _, d := range s.Documents {
-		if d.Name == name {
-			return d, true
-		}
-	}
-	return Document{}, false
+	return lists.Find(s.Documents, func(d Document) bool { return d.Name == name })
 }
 
 // With is the set with one document added or replaced. The receiver stays as

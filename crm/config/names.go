@@ -7,6 +7,7 @@ import (
 	"github.com/hashicorp/hcl/v2"
 	"github.com/hashicorp/hcl/v2/hclsyntax"
 
+	"github.com/holdfast-ha/holdfast/crm/internal/access/secretref"
 	"github.com/holdfast-ha/holdfast/crm/internal/language/static"
 	"github.com/holdfast-ha/holdfast/crm/internal/language/syntax"
 	"github.com/holdfast-ha/holdfast/internal/lists"
@@ -35,20 +36,7 @@ var reserved = []string{"var", "local", "each", static.Infinity}
 
 // validName says whether a text can be the name of an object: letters, digits,
 // "_", "-" and ".", the first one a letter or "_".
-func validName(s string) bool {
-	if s == "" || len(s) > maxIdentifier {
-		return false
-	}
-	for i := 0; i < len(s); i++ {
-		c := s[i]
-		letter := c >= 'a' && c <= 'z' || c >= 'A' && c <= 'Z' || c == '_'
-		other := c >= '0' && c <= '9' || c == '-' || c == '.'
-		if !letter && (i == 0 || !other) {
-			return false
-		}
-	}
-	return true
-}
+func validName(s string) bool { return len(s) <= maxIdentifier && secretref.IsName(s) }
 
 // validNode says whether a text can be the name of a node: as a host name.
 func validNode(s string) bool { return validName("x"+s) && !strings.HasPrefix(s, "-") && s != "" }

@@ -36,12 +36,7 @@ type listing struct {
 }
 
 func (d *Decoded) object(id string) (object, bool) {
-	for _, o := range d.objects() {
-		if o.id == id {
-			return o, true
-		}
-	}
-	return object{}, false
+	return lists.Find(d.objects(), func(o object) bool { return o.id == id })
 }
 
 // objects lists everything in the configuration: first the cluster and its

@@ -8,6 +8,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/crm/internal/decide"
 	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/internal/lists"
 	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 )
 
@@ -329,12 +330,7 @@ func (c *Controller) act(now time.Time) []Effect {
 // decide makes a decision, or reuses the last one if its inputs and the second are the
 // same.
 func (c *Controller) decide(now time.Time) (*decide.Decision, error) {
-	var needed []string
-	for _, name := range mapkeys.Sorted(c.members) {
-		if c.members[name].Needed {
-			needed = append(needed, name)
-		}
-	}
+	needed := lists.Filter(mapkeys.Sorted(c.members), func(name string) bool { return c.members[name].Needed })
 	if c.decided != nil && c.decidedOn == c.state && slices.Equal(c.decidedWith, needed) &&
 		c.decided.At.Truncate(time.Second).Equal(now.Truncate(time.Second)) {
 		return c.decided, nil

@@ -10,6 +10,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/crm/internal/decide"
 	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/internal/lists"
 	"github.com/holdfast-ha/holdfast/internal/rivals"
 	"github.com/holdfast-ha/holdfast/policy"
 )
@@ -269,9 +270,5 @@ func reasons(list []policy.Reason) string {
 	if len(list) == 0 {
 		return "required by the configuration"
 	}
-	texts := make([]string, len(list))
-	for i, r := range list {
-		texts[i] = r.Text
-	}
-	return strings.Join(texts, "; ")
+	return strings.Join(lists.Map(list, func(r policy.Reason) string { return r.Text }), "; ")
 }

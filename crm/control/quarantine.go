@@ -63,8 +63,7 @@ func (t *turn) endQuarantines(d *decide.Decision) {
 			why = "no other node may promote"
 		}
 		delete(quarantined, p.Node) // said once
-		off := false
-		if t.propose("end quarantine "+p.Node, state.Command{SetNode: &state.SetNode{Node: p.Node, Standby: &off}}) {
+		if t.propose("end quarantine "+p.Node, state.Command{SetNode: &state.SetNode{Node: p.Node, Standby: new(false)}}) {
 			t.note("node %s is taken out of standby although it was %s, because %s %s", p.Node, s.Settings.Nodes[p.Node].Quarantine, why, p.Resource)
 		}
 	}

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/internal/lists"
 	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 	"github.com/holdfast-ha/holdfast/policy"
 )
@@ -16,10 +17,7 @@ import (
 // endedSince are the operations that were in flight in one state, or were ordered after it, and are not
 // in flight in a later one.
 func endedSince(was, is *state.State, ordered []*state.Operation) []ended {
-	var ops []*state.Operation
-	for _, id := range mapkeys.Sorted(was.Pending) {
-		ops = append(ops, was.Pending[id])
-	}
+	ops := lists.Map(mapkeys.Sorted(was.Pending), func(id string) *state.Operation { return was.Pending[id] })
 	var out []ended
 	for _, op := range append(ops, ordered...) {
 		if is.Pending[op.ID] == nil {

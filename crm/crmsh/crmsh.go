@@ -2,11 +2,11 @@ package crmsh
 
 import (
 	"fmt"
-	"slices"
 
 	"github.com/holdfast-ha/holdfast/crm/config"
 	"github.com/holdfast-ha/holdfast/crm/internal/migrate/importer/crmtext"
 	"github.com/holdfast-ha/holdfast/crm/internal/migrate/importer/model"
+	"github.com/holdfast-ha/holdfast/internal/lists"
 )
 
 // Command is one kind of line.
@@ -72,12 +72,7 @@ func (c Command) Refused() bool { return c.Name == "bundle" }
 // are taken too.
 func Find(name string) (Command, bool) {
 	name, _ = crmtext.Keyword(name)
-	all := Commands()
-	i := slices.IndexFunc(all, func(c Command) bool { return c.Name == name })
-	if i < 0 {
-		return Command{}, false
-	}
-	return all[i], true
+	return lists.Find(Commands(), func(c Command) bool { return c.Name == name })
 }
 
 // ExistsError says that a name is taken.

@@ -23,6 +23,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/service/drbd/restore"
 	"github.com/holdfast-ha/holdfast/fencing/agent"
 	"github.com/holdfast-ha/holdfast/fencing/builtin"
+	"github.com/holdfast-ha/holdfast/internal/lists"
 )
 
 // agentSet is every agent that this node has.
@@ -121,10 +122,7 @@ func (s *agentSet) FenceMetadata(ctx context.Context, name string) (*agents.Meta
 
 // AgentNames lists the agents by their full names.
 func (s *agentSet) AgentNames(context.Context) []string {
-	var names []string
-	for _, spec := range s.List() {
-		names = append(names, spec.String())
-	}
+	names := lists.Strings(s.List())
 	for _, f := range s.stonith.run.Installed() {
 		names = append(names, fmt.Sprintf("stonith:%s", f))
 	}

@@ -11,6 +11,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/jobs/runner"
 	"github.com/holdfast-ha/holdfast/crm/internal/node/fenceloop"
 	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/internal/lists"
 	"github.com/holdfast-ha/holdfast/membership/identity"
 	"github.com/holdfast-ha/holdfast/policy"
 )
@@ -185,11 +186,7 @@ func (d *Daemon) logKept() {
 }
 
 func keptNames(n *state.Node) string {
-	names := make([]string, len(n.Kept))
-	for i, k := range n.Kept {
-		names[i] = k.Resource
-	}
-	return strings.Join(names, ", ")
+	return strings.Join(lists.Map(n.Kept, func(k state.Kept) string { return k.Resource }), ", ")
 }
 
 // giveBackLimit is how long a daemon tries to give its vote back.

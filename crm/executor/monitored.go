@@ -1,6 +1,7 @@
 package executor
 
 import (
+	"cmp"
 	"maps"
 	"regexp"
 	"slices"
@@ -200,9 +201,7 @@ func withoutNumbers(reason string) string { return number().ReplaceAllString(rea
 
 // told completes a monitor's record for the log.
 func (r *Recurring) told(rec policy.OpRecord, why string) policy.OpRecord {
-	if rec.ExitReason == "" {
-		rec.ExitReason = why
-	}
+	rec.ExitReason = cmp.Or(rec.ExitReason, why)
 	rec.Operation, rec.IntervalMS = policy.TaskMonitor, r.Op.Action.IntervalMS
 	rec.TransitionID, rec.ExpectedRC = int64(r.Op.Index), int64(r.Op.Action.ExpectedRC)
 	return rec
@@ -245,9 +244,7 @@ func (c *MonitoredResource) Look(res agents.Result, why string) (policy.OpRecord
 
 // told completes the record of Question for the log.
 func (c *MonitoredResource) told(rec policy.OpRecord, why string) policy.OpRecord {
-	if rec.ExitReason == "" {
-		rec.ExitReason = why
-	}
+	rec.ExitReason = cmp.Or(rec.ExitReason, why)
 	rec.Operation, rec.ExpectedRC, rec.TransitionID = state.Noticed, c.expected, int64(c.Basis.Index)
 	return rec
 }

@@ -95,8 +95,7 @@ func newNetwork(links int, client *host) (n *network, err error) {
 	for link := range links {
 		attrs := netlink.NewLinkAttrs()
 		attrs.Name = bridgeName(link)
-		quiet := false
-		if err := n.nl.LinkAdd(&netlink.Bridge{LinkAttrs: attrs, MulticastSnooping: &quiet}); err != nil {
+		if err := n.nl.LinkAdd(&netlink.Bridge{LinkAttrs: attrs, MulticastSnooping: new(false)}); err != nil {
 			return n, fmt.Errorf("cannot create the bridge for link %d: %w", link, orModule(err, "bridge"))
 		}
 		bridge, err := n.nl.LinkByName(attrs.Name)

@@ -68,7 +68,7 @@ func (c *cloneDisplay) everyInstance() {
 	highest := c.lookup.cloneMax(c.clone) - 1
 	for _, m := range c.primitives() {
 		for _, p := range c.lookup.instances[m.ID] {
-			if _, number, ok := cutLast(p.Resource, ':'); ok && isActive(p) {
+			if _, number, ok := strings.CutLast(p.Resource, ":"); ok && isActive(p) {
 				highest = max(highest, count(number, 0))
 			}
 		}

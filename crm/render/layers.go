@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 
+	"github.com/holdfast-ha/holdfast/internal/lists"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -77,10 +78,7 @@ func steps(plan *policy.Plan) []step {
 	stands := make([][]int, len(plan.Actions)) // what stands in the drawing for an action
 	for i := range plan.Actions {
 		a := &plan.Actions[i]
-		var after []int
-		for _, id := range a.After {
-			after = append(after, stands[index[id]]...)
-		}
+		after := lists.FlatMap(a.After, func(id string) []int { return stands[index[id]] })
 		slices.Sort(after)
 		after = slices.Compact(after)
 		if a.Kind == policy.PseudoAction && (waiting[i] <= 1 || len(after) <= 1) {

@@ -46,16 +46,9 @@ func sortedNames(names []string) []string {
 
 // baseName drops the instance number: "db:0" is an instance of "db".
 func baseName(id string) string {
-	base, number, found := cutLast(id, ':')
+	base, number, found := strings.CutLast(id, ":")
 	if !found || number == "" || digits(number) != len(number) {
 		return id
 	}
 	return base
-}
-
-func cutLast(s string, sep byte) (before, after string, found bool) {
-	if i := strings.LastIndexByte(s, sep); i >= 0 {
-		return s[:i], s[i+1:], true
-	}
-	return s, "", false
 }

@@ -132,8 +132,7 @@ func (w *world) endMaintenance(word int) {
 	if w.words["keep"] != word {
 		return // somebody wants it again
 	}
-	off := false
-	w.insist("keep", state.Command{SetCluster: &state.SetCluster{Maintenance: &off}})
+	w.insist("keep", state.Command{SetCluster: &state.SetCluster{Maintenance: new(false)}})
 	word = w.words["keep"]
 	w.after(10*time.Second, func() { w.seeMaintenance(word) })
 }

@@ -228,7 +228,7 @@ func (d *daemon) fatal(err error) {
 		h.endDaemon()
 		return
 	}
-	if s := (*core.StartOver)(nil); errors.As(err, &s) {
+	if s, ok := errors.AsType[*core.StartOver](err); ok {
 		if h.startOver(s); !h.reverted {
 			h.w.violate("I7", "%s is wrongly treated as having lost data on its disk: %v", h.name, err)
 		}

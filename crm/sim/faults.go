@@ -179,7 +179,7 @@ var kinds = map[string]kind{
 	"streams-in":    {"the TCP connections to NODE are blocked", 0, 45 * time.Second, theLinks, blockAll(0, 1), blockAll(0, -1)},
 	"streams-out":   {"the TCP connections from NODE are blocked", 0, 45 * time.Second, theLinks, blockAll(1, 0), blockAll(-1, 0)},
 	"streams-pair":  {"the TCP connection from NODE to WITH is blocked", 0, 45 * time.Second, both, blockOneWay(1), blockOneWay(-1)},
-	"streams-all":   {"all streams are cut", 0, 30 * time.Second, everybody, blockEverybody(1), blockEverybody(-1)},
+	"streams-all":   {"all streams are cut", 0, 30 * time.Second, everybody, onEveryHost(blockAll(1, 0)), onEveryHost(blockAll(-1, 0))},
 	"disk-dead":     {"the disk of NODE hangs", 0, time.Minute, theNode, hangDisk, nothing},
 	"break-primary": {"the promoted instance breaks", 0, time.Second, nobody, breakPrimary, nothing},
 	"slow-roles":    {"promote and demote operations are slow", 0, 40 * time.Second, nobody, slowRoles, allBehave},
@@ -190,7 +190,7 @@ var kinds = map[string]kind{
 
 	// These are drawn by drawPair.
 	"carrier":         {"the network cable of NODE is unplugged", 0, 30 * time.Second, theNode, pullCable(1), pullCable(-1)},
-	"outage":          {"the network is down", 0, 6 * time.Second, everybody, cutEverybody(1), cutEverybody(-1)},
+	"outage":          {"the network is down", 0, 6 * time.Second, everybody, onEveryHost(cutAll(1, 0)), onEveryHost(cutAll(-1, 0))},
 	"disks-full":      {"all disks are full", 0, time.Minute, nobody, fillAll, nothing},
 	"revert":          {"NODE is reverted to an earlier snapshot of its disk", 0, 15 * time.Second, theNode, revert, nothing},
 	"revert-survivor": {"NODE is reverted to a disk snapshot that was taken while node WITH was offline", 0, 20 * time.Second, both, revertSurvivor, nothing},

@@ -11,6 +11,7 @@ import (
 	"github.com/holdfast-ha/holdfast/fencing/builtin/reservation"
 	"github.com/holdfast-ha/holdfast/fencing/builtin/slots"
 	"github.com/holdfast-ha/holdfast/fencing/builtin/watchdogonly"
+	"github.com/holdfast-ha/holdfast/internal/lists"
 	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 	"github.com/holdfast-ha/holdfast/membership/core"
 )
@@ -28,10 +29,7 @@ func newFenceDriver(h *host) fenceDriver {
 }
 
 func (d *daemon) startFenceLoop() {
-	var notes []state.Fencing
-	for _, target := range mapkeys.Sorted(d.h.notes) {
-		notes = append(notes, d.h.notes[target])
-	}
+	notes := lists.Map(mapkeys.Sorted(d.h.notes), func(target string) state.Fencing { return d.h.notes[target] })
 	d.stepFencing(fenceloop.Started{Notes: notes})
 }
 

@@ -22,10 +22,11 @@ func (h *host) lacksCarrier(core.MemberView) bool {
 	return h.unplugged > 0 && !h.w.opts.mutant.ignoresCarrier
 }
 
-func cutEverybody(by int) func(*world, Fault, *host, *host) {
+// onEveryHost applies the effect of a fault to each host.
+func onEveryHost(effect func(*world, Fault, *host, *host)) func(*world, Fault, *host, *host) {
 	return func(w *world, f Fault, _, _ *host) {
 		for _, h := range w.hosts {
-			cutAll(by, 0)(w, f, h, nil)
+			effect(w, f, h, nil)
 		}
 	}
 }

@@ -46,14 +46,6 @@ func blockOneWay(by int) func(*world, Fault, *host, *host) {
 	return func(w *world, _ Fault, h, with *host) { w.net.blocked[[2]*host{h, with}] += by }
 }
 
-func blockEverybody(by int) func(*world, Fault, *host, *host) {
-	return func(w *world, f Fault, _, _ *host) {
-		for _, h := range w.hosts {
-			blockAll(by, 0)(w, f, h, nil)
-		}
-	}
-}
-
 // stallLimit is how long a node without streams may stay a member or the leader.
 const stallLimit = 20 * time.Second
 

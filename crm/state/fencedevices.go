@@ -11,6 +11,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/state/internal/reconfig"
 	"github.com/holdfast-ha/holdfast/crm/state/internal/tree"
 	"github.com/holdfast-ha/holdfast/fencing"
+	"github.com/holdfast-ha/holdfast/internal/lists"
 	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 	"github.com/holdfast-ha/holdfast/policy"
 )
@@ -139,13 +140,7 @@ func (s *State) CanFence(name string) bool {
 
 // OthersAtWork are the nodes that could fence this one: none can confirm its own fencing.
 func (s *State) OthersAtWork(name string) []string {
-	var out []string
-	for _, other := range mapkeys.Sorted(s.Nodes) {
-		if other != name && s.CanFence(other) {
-			out = append(out, other)
-		}
-	}
-	return out
+	return lists.Filter(mapkeys.Sorted(s.Nodes), func(other string) bool { return other != name && s.CanFence(other) })
 }
 
 // fenceDevices are what is written about each fence device, by its name.
@@ -194,8 +189,7 @@ func withoutPos(r policy.Rule) policy.Rule {
 	r.Pos, r.Conditions = policy.Pos{}, slices.Clone(r.Conditions)
 	for i, c := range r.Conditions {
 		if c.Rule != nil {
-			nested := withoutPos(*c.Rule)
-			r.Conditions[i].Rule = &nested
+			r.Conditions[i].Rule = new(withoutPos(*c.Rule))
 		}
 	}
 	return r

@@ -1,6 +1,8 @@
 package state
 
-import "slices"
+import (
+	"github.com/holdfast-ha/holdfast/internal/lists"
+)
 
 // KeepOnce is how many changes with an idempotency key the state remembers.
 const KeepOnce = 256
@@ -16,11 +18,7 @@ type Once struct {
 
 // DoneWith finds the change that was made with a key.
 func (s *State) DoneWith(key string) (Once, bool) {
-	i := slices.IndexFunc(s.Done, func(o Once) bool { return o.Key == key })
-	if i < 0 {
-		return Once{}, false
-	}
-	return s.Done[i], true
+	return lists.Find(s.Done, func(o Once) bool { return o.Key == key })
 }
 
 // RemembersSince says whether the keys of all changes after an index are still known.

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/holdfast-ha/holdfast/crm/state/internal/tree"
+	"github.com/holdfast-ha/holdfast/internal/lists"
 	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 )
 
@@ -230,10 +231,7 @@ func (s *State) MayFeedWatchdog(node string) bool {
 // Invariant: what a node may still run starts nowhere else until the node is back or was fenced. With
 // the node, that would be forgotten.
 func stillRuns(n *Node) *Refusal {
-	names := make([]string, len(n.Kept))
-	for i, k := range n.Kept {
-		names[i] = k.Resource
-	}
+	names := lists.Map(n.Kept, func(k Kept) string { return k.Resource })
 	return refuse(Conflict, "node %s left without stopping %s, which would run twice: start its daemon, 'crm node fence %s', or if it is off: crm node confirm-off %s",
 		n.Name, strings.Join(names, ", "), n.Name, n.Name)
 }

@@ -1,6 +1,8 @@
 package state
 
 import (
+	"cmp"
+
 	"github.com/holdfast-ha/holdfast/crm/state/internal/tree"
 	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 	"github.com/holdfast-ha/holdfast/policy"
@@ -24,9 +26,7 @@ func Accomplished(s *State, actions []policy.Action) *State {
 		if a.Kind != policy.ResourceAction || n == nil || n.Phase != PhaseMember {
 			continue
 		}
-		if a.HistoryID == "" {
-			a.HistoryID = a.Resource
-		}
+		a.HistoryID = cmp.Or(a.HistoryID, a.Resource)
 		if a.Task == policy.TaskClearFailCount {
 			if t.s.Nodes[a.Node].History[a.HistoryID] != nil {
 				t.cleanOne(a.Node, a.HistoryID, &Cleanup{})
@@ -62,10 +62,7 @@ func Ended(s *State, node string, a policy.Action, ok bool, at int64) *State {
 	next := *s
 	t := &transition{s: &next, c: &Command{At: at}}
 	n := t.node(node)
-	name := a.HistoryID
-	if name == "" {
-		name = a.Resource
-	}
+	name := cmp.Or(a.HistoryID, a.Resource)
 	if n == nil || n.History[name] == nil && a.Type == "" {
 		return s
 	}

@@ -4,6 +4,7 @@ import (
 	"strings"
 
 	"github.com/holdfast-ha/holdfast/crm/state/internal/tree"
+	"github.com/holdfast-ha/holdfast/internal/lists"
 	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 	"github.com/holdfast-ha/holdfast/policy"
 )
@@ -117,13 +118,7 @@ func (s *State) ServingNodes(r *policy.Resource) []string {
 			count[node]++
 		}
 	})
-	var nodes []string
-	for _, node := range mapkeys.Sorted(count) {
-		if count[node] == parts {
-			nodes = append(nodes, node)
-		}
-	}
-	return nodes
+	return lists.Filter(mapkeys.Sorted(count), func(node string) bool { return count[node] == parts })
 }
 
 // Lacks says whether the last failure of a resource on the node was "not installed", and it has not run there since.

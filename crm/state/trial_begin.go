@@ -5,6 +5,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/crm/internal/language/static"
 	"github.com/holdfast-ha/holdfast/crm/state/internal/tree"
+	"github.com/holdfast-ha/holdfast/internal/lists"
 	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 	"github.com/holdfast-ha/holdfast/policy"
 )
@@ -56,10 +57,7 @@ func untried(last, next *policy.Config, works func(primitive string) bool) []Unt
 			add(&g.Children[end-1], false, false)
 		}
 	})
-	before := map[tree.Tie]bool{}
-	for _, tie := range tree.Ties(last) {
-		before[tie] = true
-	}
+	before := lists.Set(tree.Ties(last))
 	followers := map[string][]*policy.Resource{} // of new resources, by top-level resource
 	for _, tie := range tree.Ties(next) {
 		switch r := nexts[tie.Resource]; {

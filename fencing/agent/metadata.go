@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/fencing"
+	"github.com/holdfast-ha/holdfast/internal/lists"
 )
 
 // MaxMetadata is how large an agent's metadata may be; the largest in common
@@ -199,9 +200,5 @@ func (m Metadata) plugArg() string {
 
 // Param finds a parameter by name.
 func (m Metadata) Param(name string) (Param, bool) {
-	i := slices.IndexFunc(m.Params, func(p Param) bool { return p.Name == name })
-	if i < 0 {
-		return Param{}, false
-	}
-	return m.Params[i], true
+	return lists.Find(m.Params, func(p Param) bool { return p.Name == name })
 }

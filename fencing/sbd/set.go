@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/holdfast-ha/holdfast/internal/lists"
 	"github.com/holdfast-ha/holdfast/internal/parallel"
 )
 
@@ -53,12 +54,7 @@ func (s Set) Send(node string, m Message) error {
 		return err
 	}
 	errs := parallel.Map(s, func(d *Disk) error { return d.Send(node, m) })
-	written := 0
-	for _, err := range errs {
-		if err == nil {
-			written++
-		}
-	}
+	written := lists.Count(errs, func(err error) bool { return err == nil })
 	if written <= len(s)/2 {
 		return fmt.Errorf("the %s message for %s was written to only %d of %d disks, which is not a majority: %w", m.Kind, node, written, len(s), errors.Join(errs...))
 	}

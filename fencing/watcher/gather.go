@@ -10,6 +10,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/fencing/sbd"
 	"github.com/holdfast-ha/holdfast/fencing/selffence"
+	"github.com/holdfast-ha/holdfast/internal/lists"
 )
 
 // gather waits until this node can be watched: a message would be read on a
@@ -35,10 +36,7 @@ func (r *run) gather(ctx context.Context, leave <-chan bool) (time.Duration, []s
 			found[l.Disk] = l.Looked
 			timeout, err := agreed(found)
 			if err != nil || len(found) > len(r.cfg.Disks)/2 {
-				var events []selffence.Event
-				for _, disk := range slices.Sorted(maps.Keys(found)) {
-					events = append(events, found[disk])
-				}
+				events := lists.Map(slices.Sorted(maps.Keys(found)), func(disk int) selffence.Event { return found[disk] })
 				return timeout, events, err
 			}
 		case asked := <-r.vouched:

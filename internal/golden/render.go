@@ -5,6 +5,8 @@ import (
 	"reflect"
 	"slices"
 	"strings"
+
+	"github.com/holdfast-ha/holdfast/internal/lists"
 )
 
 // Fields renders a value on one line. It leaves out the fields of a struct that are unexported, zero or empty.
@@ -69,10 +71,7 @@ func Steps(steps []Step) (lines []string) {
 	standsFor := map[string][]string{}      // the visible steps that a dependency on a step means
 	earlier := map[string]map[string]bool{} // all visible steps before a visible one
 	for _, s := range steps {
-		var after []string
-		for _, id := range s.After {
-			after = append(after, standsFor[id]...)
-		}
+		after := lists.FlatMap(s.After, func(id string) []string { return standsFor[id] })
 		slices.Sort(after)
 		if after = slices.Compact(after); s.Hidden {
 			standsFor[s.ID] = after

@@ -4,6 +4,8 @@ package nearest
 import (
 	"slices"
 	"strings"
+
+	"github.com/holdfast-ha/holdfast/internal/lists"
 )
 
 // longest bounds the work of one comparison.
@@ -30,10 +32,7 @@ func Name(given string, known []string) string {
 // Agent is Name for agents, "vip" or "ocf:heartbeat:IPaddr2". People mistype or
 // leave out any part, and the last one says most: "ocf:heartbeat:vipp" is "vip".
 func Agent(given string, known []string) string {
-	types := make([]string, len(known))
-	for i, k := range known {
-		types[i] = last(k)
-	}
+	types := lists.Map(known, last)
 	meant := Name(last(given), types)
 	best := ""
 	for _, k := range slices.Sorted(slices.Values(known)) {

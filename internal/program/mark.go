@@ -34,8 +34,7 @@ func IsTag(limit uint64) bool { return limit>>62 == 1 }
 
 // Attach tags a process that runs already. For another user's process that needs CAP_SYS_RESOURCE.
 func (m Mark) Attach(pid int) error {
-	limit := m.limit()
-	return unix.Prlimit(pid, unix.RLIMIT_LOCKS, &limit, nil)
+	return unix.Prlimit(pid, unix.RLIMIT_LOCKS, new(m.limit()), nil)
 }
 
 // Wear tags this process, and so the children that it starts, until restore is called.

@@ -48,8 +48,7 @@ func Join(ctx context.Context, t Token, me Applicant) (JoinAnswer, error) {
 			return answer, nil
 		}
 		failures = append(failures, fmt.Errorf("%s: %w", addr, err))
-		var refusal *Refusal
-		if errors.As(err, &refusal) && refusal.Code != Unavailable {
+		if refusal, ok := errors.AsType[*Refusal](err); ok && refusal.Code != Unavailable {
 			break
 		}
 		if ctx.Err() != nil {
@@ -110,7 +109,7 @@ func dialPinned(ctx context.Context, addr netip.AddrPort, pin [pinSize]byte) (*t
 	ctx, cancel := context.WithTimeout(ctx, joinConnectTimeout)
 	defer cancel()
 	conn, err := dialer.DialContext(ctx, "tcp", addr.String())
-	if silent := (*net.OpError)(nil); errors.As(err, &silent) && silent.Op == "dial" && silent.Timeout() {
+	if silent, ok := errors.AsType[*net.OpError](err); ok && silent.Op == "dial" && silent.Timeout() {
 		return nil, server, fmt.Errorf("connecting: %w (is port %d open in that node's firewall, for TCP and UDP?)", err, addr.Port())
 	}
 	if err != nil {

@@ -169,8 +169,7 @@ func frame(b []byte) (size, length int) {
 // repair zeroes a torn tail that begins at off; if it is not one, it returns
 // what is wrong with it.
 func repair(path string, b []byte, off int, crc uint32, cause error, logger hclog.Logger) error {
-	var wrong whole
-	if errors.As(cause, &wrong) || !torn(b, off) || complete(b[off:], crc) {
+	if _, ok := errors.AsType[whole](cause); ok || !torn(b, off) || complete(b[off:], crc) {
 		if cause == nil {
 			cause = errors.New("a record's length is missing")
 		}

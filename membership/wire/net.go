@@ -14,6 +14,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 	"golang.org/x/net/ipv4"
 
+	"github.com/holdfast-ha/holdfast/internal/lists"
 	"github.com/holdfast-ha/holdfast/membership/core"
 	"github.com/holdfast-ha/holdfast/membership/identity"
 )
@@ -123,11 +124,7 @@ func Listen(config Config) (*Net, error) {
 
 // Addresses are the bound host:port per link.
 func (n *Net) Addresses() []string {
-	var out []string
-	for _, l := range n.links() {
-		out = append(out, l.local.String())
-	}
-	return out
+	return lists.Map(n.links(), func(l *linkSocket) string { return l.local.String() })
 }
 
 // UseIdentity shows a renewed certificate from the next connection on. Its keys

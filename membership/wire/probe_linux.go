@@ -10,6 +10,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/holdfast-ha/holdfast/internal/lists"
 	"github.com/holdfast-ha/holdfast/membership/core"
 )
 
@@ -56,12 +57,7 @@ func (n *Net) ProbeExcept(to core.ID, skip [core.MaxLinks]bool) {
 
 func (ps *probes) send(p probe, from netip.Addr, to netip.AddrPort) {
 	same := func(o probe) bool { return o.to == p.to && o.link == p.link }
-	waiting := 0
-	for _, o := range ps.open {
-		if same(o) {
-			waiting++
-		}
-	}
+	waiting := lists.Count(ps.open, same)
 	if waiting >= openProbes {
 		oldest := slices.IndexFunc(ps.open, same)
 		unix.Close(ps.open[oldest].fd)

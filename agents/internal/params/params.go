@@ -4,6 +4,7 @@
 package params
 
 import (
+	"cmp"
 	"fmt"
 	"path/filepath"
 	"strconv"
@@ -107,9 +108,7 @@ func duration(text string) (time.Duration, error) {
 	text, _ = strings.CutPrefix(strings.TrimSpace(text), "PT")
 	number := strings.TrimRight(text, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ ")
 	unit := units.Replace(strings.ToLower(strings.TrimSpace(text[len(number):])))
-	if unit == "" {
-		unit = "s"
-	}
+	unit = cmp.Or(unit, "s")
 	return time.ParseDuration(strings.ToLower(number) + unit)
 }
 

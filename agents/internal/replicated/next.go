@@ -50,8 +50,7 @@ func Next(v Scene) Step {
 		return Step{Wait: new(bool)}
 	}
 	if !v.Waits && (v.Ready || v.Mode == Strict) {
-		yes := true
-		return Step{Wait: &yes}
+		return Step{Wait: new(true)}
 	}
 	// A replica is recorded before it may connect. One that is gone stays recorded until
 	// another has caught up, because it may be the only one with some commit.

@@ -11,6 +11,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/holdfast-ha/holdfast/internal/durable"
+	"github.com/holdfast-ha/holdfast/internal/lists"
 )
 
 // The primary can be lost while it is copied, and all replicas can need a copy at the same time. So
@@ -136,10 +137,7 @@ func NoRoomForTwo(data string, logs ...string) string {
 	if err != nil || unix.Statfs(data, &st) != nil || st.Blocks == 0 {
 		return ""
 	}
-	var paths []string
-	for _, e := range entries {
-		paths = append(paths, filepath.Join(data, e.Name()))
-	}
+	paths := lists.Map(entries, func(e os.DirEntry) string { return filepath.Join(data, e.Name()) })
 	need := uint64(sizeOf(slices.DeleteFunc(paths, func(path string) bool { return Named(path, logs...) }))) + leastRoom
 	if left := st.Bavail * uint64(st.Bsize); left < need {
 		return fmt.Sprintf("a copy needs about %d MB in addition to the old data in %s, but only %d MB are free", need>>20, data, left>>20)

@@ -1,6 +1,7 @@
 package fake
 
 import (
+	"cmp"
 	"os/exec"
 	"strings"
 	"syscall"
@@ -56,12 +57,8 @@ func (m *Manager) Add(u Unit) {
 	if _, dup := m.units[u.Name]; dup {
 		panic("fake systemd: unit " + u.Name + " added twice")
 	}
-	if u.Load == "" {
-		u.Load = "loaded"
-	}
-	if u.FileState == "" {
-		u.FileState = "disabled"
-	}
+	u.Load = cmp.Or(u.Load, "loaded")
+	u.FileState = cmp.Or(u.FileState, "disabled")
 	m.units[u.Name] = &state{Unit: u, active: "inactive", sub: "dead", result: "success"}
 }
 

@@ -8,6 +8,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/finding"
 	"github.com/holdfast-ha/holdfast/crm/internal/lookup"
 	"github.com/holdfast-ha/holdfast/crm/render"
+	"github.com/holdfast-ha/holdfast/internal/lists"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -120,10 +121,7 @@ func (p *Plan) LaterText() string {
 	if p.Later == nil {
 		return ""
 	}
-	moves := make([]string, len(p.Later.Moves))
-	for i, m := range p.Later.Moves {
-		moves[i] = m.String()
-	}
+	moves := lists.Strings(p.Later.Moves)
 	return "Then, once " + strings.Join(p.Later.If, " and ") + ": " + strings.Join(moves, ", ")
 }
 

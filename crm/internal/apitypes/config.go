@@ -3,6 +3,7 @@ package apitypes
 import (
 	"github.com/holdfast-ha/holdfast/crm/config"
 	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/internal/lists"
 )
 
 // Configuration is the configuration as text.
@@ -15,11 +16,8 @@ type Configuration struct {
 func (c *Configuration) Set() config.Set { return SetOf(c.Documents) }
 
 func SetOf(docs []state.Document) config.Set {
-	out := make([]config.Document, len(docs))
-	for i, d := range docs {
-		out[i] = config.Document{Name: d.Name, Text: []byte(d.Text)}
-	}
-	return config.NewSet(out...)
+	convert := func(d state.Document) config.Document { return config.Document{Name: d.Name, Text: []byte(d.Text)} }
+	return config.NewSet(lists.Map(docs, convert)...)
 }
 
 // Documents is a set as the API carries it.

@@ -1,6 +1,7 @@
 package apitypes
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -121,9 +122,7 @@ func AsError(err error) *Error {
 
 func FromRefusal(r *state.Refusal) *Error {
 	k := map[state.Kind]Kind{state.Stale: Stale, state.NoSuch: NoSuch, state.Conflict: NotApplicable, state.Invalid: BadRequest}[r.Kind]
-	if k == "" {
-		k = Internal
-	}
+	k = cmp.Or(k, Internal)
 	return Errorf(k, "%s", r.Text)
 }
 

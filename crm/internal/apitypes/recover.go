@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"strings"
 	"time"
+
+	"github.com/holdfast-ha/holdfast/internal/lists"
 )
 
 // RecoverRequest asks this node to continue without the majority.
@@ -42,11 +44,7 @@ func (m *Missing) Lost(r *Recovery) uint64 { return max(m.Committed, r.Last) - r
 
 // Names are those that must be off.
 func (r *Recovery) Names() []string {
-	var out []string
-	for _, m := range r.Others {
-		out = append(out, m.Name)
-	}
-	return out
+	return lists.Map(r.Others, func(m Missing) string { return m.Name })
 }
 
 // Account is one line for the audit.

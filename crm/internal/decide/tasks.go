@@ -1,6 +1,7 @@
 package decide
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/holdfast-ha/holdfast/crm/state"
@@ -43,10 +44,7 @@ func Begins(task string) bool {
 
 // HistoryName is the name under which the history keeps an action's resource.
 func HistoryName(a policy.Action) string {
-	if a.HistoryID != "" {
-		return a.HistoryID
-	}
-	return a.Resource
+	return cmp.Or(a.HistoryID, a.Resource)
 }
 
 // PromotedOn are the nodes with a healthy promoted instance of some resources.

@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"github.com/holdfast-ha/holdfast/crm/internal/finding"
+	"github.com/holdfast-ha/holdfast/internal/lists"
 )
 
 // Fault is a problem that a node has detected in itself. It is stored in the log, so it omits values that change often.
@@ -153,13 +154,8 @@ var Codes = []finding.Explanation{
 type List []Fault
 
 // Of returns the faults with these codes.
-func (l List) Of(codes ...finding.Code) (out List) {
-	for _, f := range l {
-		if slices.Contains(codes, f.Code) {
-			out = append(out, f)
-		}
-	}
-	return out
+func (l List) Of(codes ...finding.Code) List {
+	return lists.Filter(l, func(f Fault) bool { return slices.Contains(codes, f.Code) })
 }
 
 // About returns the faults that concern a primitive.
@@ -168,11 +164,8 @@ func (l List) About(resource string) List {
 }
 
 // Objects returns the object of each fault.
-func (l List) Objects() (out []string) {
-	for _, f := range l {
-		out = append(out, f.Object)
-	}
-	return out
+func (l List) Objects() []string {
+	return lists.Map(l, func(f Fault) string { return f.Object })
 }
 
 // Findings tells of the [Lacks], with one finding for each cause, and of the [Ailments].

@@ -1,6 +1,10 @@
 package finding
 
-import "slices"
+import (
+	"slices"
+
+	"github.com/holdfast-ha/holdfast/internal/lists"
+)
 
 // List is the findings on one change or one cluster.
 type List []Finding
@@ -43,18 +47,10 @@ func (l List) Of(codes ...Code) List {
 func (l List) Has(codes ...Code) bool { return len(l.Of(codes...)) > 0 }
 
 // Texts are the findings' sentences.
-func (l List) Texts() (out []string) {
-	for _, f := range l {
-		out = append(out, f.Text)
-	}
-	return out
+func (l List) Texts() []string {
+	return lists.Map(l, func(f Finding) string { return f.Text })
 }
 
-func (l List) where(keep func(Finding) bool) (out List) {
-	for _, f := range l {
-		if keep(f) {
-			out = append(out, f)
-		}
-	}
-	return out
+func (l List) where(keep func(Finding) bool) List {
+	return lists.Filter(l, keep)
 }

@@ -160,7 +160,7 @@ func ask[Answer any](ctx context.Context, c *Client, method, path string, questi
 // unreachable says why nobody answered, and what to do.
 func (c *Client) unreachable(ctx context.Context, err error) error {
 	name := c.place.name()
-	if wrapped := (*url.Error)(nil); errors.As(err, &wrapped) {
+	if wrapped, ok := errors.AsType[*url.Error](err); ok {
 		err = wrapped.Err
 	}
 	switch {

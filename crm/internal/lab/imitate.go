@@ -10,6 +10,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/config"
 	"github.com/holdfast-ha/holdfast/crm/internal/language/static"
 	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/internal/lists"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -158,10 +159,7 @@ func (o *Options) imitateNetwork(r policy.Resource) string {
 	if !service.IsValid() {
 		return ""
 	}
-	taken := map[netip.Addr]bool{}
-	for _, a := range o.Services {
-		taken[a] = true
-	}
+	taken := lists.Set(o.Services)
 	for _, m := range o.machines() {
 		for link, on := range m.Addresses {
 			for _, a := range on {

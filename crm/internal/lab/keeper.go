@@ -311,12 +311,7 @@ func (k *keeper) awaitMembers(ctx context.Context, names []string) error {
 	defer client.Close()
 	enough := errors.New("all nodes have joined")
 	err := client.Watch(ctx, 0, func(s *api.Status) error {
-		online := 0
-		for _, n := range s.Nodes {
-			if n.Online {
-				online++
-			}
-		}
+		online := lists.Count(s.Nodes, func(n api.Node) bool { return n.Online })
 		if online == len(names) {
 			return enough
 		}

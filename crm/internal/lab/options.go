@@ -10,6 +10,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/crm/api"
 	"github.com/holdfast-ha/holdfast/crm/hosts"
+	"github.com/holdfast-ha/holdfast/internal/lists"
 	"github.com/holdfast-ha/holdfast/membership/identity"
 )
 
@@ -151,11 +152,8 @@ func (o *Options) check() error {
 }
 
 // diskPaths returns the paths of the shared disks.
-func (o *Options) diskPaths() (paths []string) {
-	for _, d := range o.Disks {
-		paths = append(paths, d.Path)
-	}
-	return paths
+func (o *Options) diskPaths() []string {
+	return lists.Map(o.Disks, func(d Disk) string { return d.Path })
 }
 
 // machines are the hosts to make, the witness last.
@@ -165,10 +163,7 @@ func (o *Options) machines() []hosts.Machine {
 	if o.Witness {
 		nodes = append(slices.Clip(nodes), Node{Name: Witness})
 	}
-	taken := map[netip.Addr]bool{}
-	for _, a := range o.Services {
-		taken[a] = true
-	}
+	taken := lists.Set(o.Services)
 	for _, n := range nodes {
 		for _, on := range n.Addresses {
 			for _, a := range on {

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/holdfast-ha/holdfast/crm/hosts"
+	"github.com/holdfast-ha/holdfast/internal/lists"
 )
 
 // wire is one direction between two hosts on one network.
@@ -153,9 +154,6 @@ func (t trouble) text(host string, others, links int) string {
 	if len(t.links) == links {
 		return text
 	}
-	var numbers []string
-	for _, link := range t.links {
-		numbers = append(numbers, fmt.Sprintf("link %d", link))
-	}
+	numbers := lists.Map(t.links, func(link int) string { return fmt.Sprintf("link %d", link) })
 	return text + " on " + list(numbers)
 }

@@ -8,6 +8,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/holdfast-ha/holdfast/internal/lists"
 	"github.com/holdfast-ha/holdfast/internal/nss"
 )
 
@@ -111,22 +112,14 @@ func (n *Names) learn(database string, ids []uint32) {
 	}
 }
 
-func (n *Names) stale(database string, ids []uint32) (out []uint32) {
-	for _, id := range ids {
-		if time.Since(n.get(account{database, id}).at) > rememberFor {
-			out = append(out, id)
-		}
-	}
-	return out
+func (n *Names) stale(database string, ids []uint32) []uint32 {
+	return lists.Filter(ids, func(id uint32) bool { return time.Since(n.get(account{database, id}).at) > rememberFor })
 }
 
 // getent prints the entries that it finds, and fails if one is missing: so its output counts,
 // and its exit code does not.
 func getent(database string, ids []uint32) map[uint32]string {
-	var keys []string
-	for _, id := range ids {
-		keys = append(keys, strconv.FormatUint(uint64(id), 10))
-	}
+	keys := lists.Map(ids, func(id uint32) string { return strconv.FormatUint(uint64(id), 10) })
 	out, _ := nss.Getent(context.Background(), database, keys...)
 	return parse(out)
 }

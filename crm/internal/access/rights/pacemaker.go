@@ -1,6 +1,7 @@
 package rights
 
 import (
+	"cmp"
 	"fmt"
 	"regexp"
 	"slices"
@@ -100,9 +101,7 @@ func Translate(list []Permission, c *policy.Config) (g Grant, problems []string)
 // written are the commands that change nothing but what an XPath selects.
 func written(path string, c *policy.Config) (g Grant) {
 	allow := func(noun string, verbs []string, object string) {
-		if object == "" {
-			object = Every
-		}
+		object = cmp.Or(object, Every)
 		for _, verb := range verbs {
 			g.Add(Grant{Verbs: map[string][]string{noun + " " + verb: {object}}})
 		}

@@ -38,15 +38,15 @@ func Parse(value string) (text, name string, isRef bool) {
 	if text, ok := strings.CutPrefix(value, marked); ok {
 		return text, "", false
 	}
-	if name, ok := strings.CutPrefix(value, prefix); ok && isName(name) {
+	if name, ok := strings.CutPrefix(value, prefix); ok && IsName(name) {
 		return "", name, true
 	}
 	return value, "", false
 }
 
-// isName says whether a secret can have that name. The configuration language
+// IsName reports whether a secret or another configured object can have a name. The configuration language
 // allows no others, so a reference of any released version passes.
-func isName(s string) bool {
+func IsName(s string) bool {
 	for i, c := range []byte(s) {
 		letter := c >= 'a' && c <= 'z' || c >= 'A' && c <= 'Z' || c == '_'
 		other := c >= '0' && c <= '9' || c == '-' || c == '.'

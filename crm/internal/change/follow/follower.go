@@ -163,8 +163,7 @@ func (f *Follower) began(s *state.State) []apitypes.Event {
 		key := fmt.Sprintf("op %d %s %s", op.Index, op.Node, op.Action.HistoryID)
 		if f.mine(op) && !f.seen[key] {
 			f.seen[key] = true
-			o := health.Operation(op)
-			out = append(out, apitypes.Event{Began: &o})
+			out = append(out, apitypes.Event{Began: new(health.Operation(op))})
 		}
 	}
 	return out

@@ -208,8 +208,7 @@ func (r *Request) FenceLevels(node string) (*apitypes.FenceLevels, error) {
 	if _, err := r.node(node); err != nil {
 		return nil, err
 	}
-	levels := r.Backend.FenceLevels(r.Ctx, node)
-	return &levels, nil
+	return new(r.Backend.FenceLevels(r.Ctx, node)), nil
 }
 
 // TestFencing has every other member ask its devices, and waits for their

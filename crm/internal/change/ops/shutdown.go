@@ -7,6 +7,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
 	"github.com/holdfast-ha/holdfast/crm/internal/change/guard"
 	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/internal/lists"
 	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 )
 
@@ -49,10 +50,7 @@ func tellOfShutdown(answer *apitypes.Change, before, after *state.State) {
 	for _, name := range mapkeys.Sorted(after.Nodes) {
 		switch n, was := after.Nodes[name], before.Nodes[name]; {
 		case len(n.Kept) > 0:
-			var kept []string
-			for _, k := range n.Kept {
-				kept = append(kept, state.BaseName(k.Resource))
-			}
+			kept := lists.Map(n.Kept, func(k state.Kept) string { return state.BaseName(k.Resource) })
 			answer.Held = append(answer.Held, fmt.Sprintf("%s may still run on %s", strings.Join(kept, ", "), name))
 		case n.Phase == state.PhaseLost:
 			answer.Notes = append(answer.Notes, name+" was lost, and did not shut down with the other nodes")

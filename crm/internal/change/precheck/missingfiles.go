@@ -17,6 +17,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/service/lb"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/internal/check"
+	"github.com/holdfast-ha/holdfast/internal/lists"
 	"github.com/holdfast-ha/holdfast/internal/trait"
 	"github.com/holdfast-ha/holdfast/policy"
 )
@@ -48,11 +49,8 @@ func mayBring(before []*policy.Resource, paths []string) bool {
 	})
 }
 
-func directoriesOf(r *policy.Resource) (dirs []string) {
-	for _, dir := range static.WrittenValues(r.Params, "directory", "data") {
-		dirs = append(dirs, filepath.Clean(dir))
-	}
-	return dirs
+func directoriesOf(r *policy.Resource) []string {
+	return lists.Map(static.WrittenValues(r.Params, "directory", "data"), filepath.Clean)
 }
 
 func anyInside(paths, dirs []string) bool {

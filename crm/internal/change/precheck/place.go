@@ -62,13 +62,15 @@ func (r *Round) Unchecked() []string { return r.Remarks.Findings().Texts() }
 
 // ObstaclesOf are what would make a primitive's start fail on the node that was asked. What may only be
 // missing because another resource is not active there yet is none, and neither is a remark.
-func (r *Round) ObstaclesOf(name string) []string {
-	if r.Cases[name] == nil {
+func (r *Round) ObstaclesOf(name string) []string { return r.Cases[name].collect((*Case).obstacles) }
+
+// collect gathers the texts of all answers. A primitive that was not checked has a nil Case.
+func (c *Case) collect(texts func(*Case, Answer) []string) (out []string) {
+	if c == nil {
 		return nil
 	}
-	var out []string
-	for _, a := range r.Cases[name].Answers {
-		out = append(out, r.Cases[name].obstacles(a)...)
+	for _, a := range c.Answers {
+		out = append(out, texts(c, a)...)
 	}
 	return out
 }
@@ -84,16 +86,7 @@ func (c *Case) obstacles(a Answer) (out []string) {
 
 // DoubtsOf are the files and programs that other people's agents miss, which are no obstacles, and that no
 // resource before the primitive explains. Such an agent may be wrong, so they refuse nothing.
-func (r *Round) DoubtsOf(name string) []string {
-	if r.Cases[name] == nil {
-		return nil
-	}
-	var out []string
-	for _, a := range r.Cases[name].Answers {
-		out = append(out, r.Cases[name].doubts(a)...)
-	}
-	return out
-}
+func (r *Round) DoubtsOf(name string) []string { return r.Cases[name].collect((*Case).doubts) }
 
 func (c *Case) doubts(a Answer) (out []string) {
 	for _, f := range c.judge(a, c.Alone) {

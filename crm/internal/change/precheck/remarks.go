@@ -12,6 +12,7 @@ import (
 	"sync"
 
 	"github.com/holdfast-ha/holdfast/agents"
+	"github.com/holdfast-ha/holdfast/internal/lists"
 )
 
 var (
@@ -116,12 +117,7 @@ func remarkOnGanesha(path string) string {
 	if err != nil || ganeshaSays(string(text), "%include") {
 		return "" // it may stand there
 	}
-	var missing []string
-	for _, name := range ganeshaNeeds {
-		if !ganeshaSays(string(text), name) {
-			missing = append(missing, name)
-		}
-	}
+	missing := lists.Filter(ganeshaNeeds, func(name string) bool { return !ganeshaSays(string(text), name) })
 	if len(missing) == 0 {
 		return ""
 	}

@@ -13,6 +13,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/finding"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/internal/check"
+	"github.com/holdfast-ha/holdfast/internal/lists"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -25,10 +26,7 @@ import (
 // Trial asks a node to run checks once against each target, all at the same time. The answers
 // are in [Answer.Checks], ordered by target and then by check.
 func Trial(resource, checks string, targets ...check.Target) Question {
-	var list []string
-	for _, t := range targets {
-		list = append(list, net.JoinHostPort(t.Host, strconv.Itoa(t.Port)))
-	}
+	list := lists.Map(targets, func(t check.Target) string { return net.JoinHostPort(t.Host, strconv.Itoa(t.Port)) })
 	return AskTrial.About(resource, "checks", checks, "targets", strings.Join(list, " "))
 }
 

@@ -16,6 +16,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/console"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/exit"
 	"github.com/holdfast-ha/holdfast/examples"
+	"github.com/holdfast-ha/holdfast/internal/lists"
 )
 
 // template is a configuration to start from.
@@ -56,10 +57,7 @@ with the file name (db_address in db.hcl), and a second database needs --name.`,
 		Example: "  crm new\n  crm new postgres-replica db.hcl --var address=192.0.2.7/24",
 		Args:    console.Takes(0, 2, "a template and a file"),
 		ValidArgsFunction: func(_ *cobra.Command, args []string, _ string) ([]string, cobra.ShellCompDirective) {
-			var names []string
-			for _, t := range templates() {
-				names = append(names, t.Name+"\t"+t.About)
-			}
+			names := lists.Map(templates(), func(t template) string { return t.Name + "\t" + t.About })
 			if len(args) > 0 {
 				return nil, cobra.ShellCompDirectiveDefault
 			}
@@ -154,10 +152,7 @@ func variablePrefix(document string) string {
 // prefixed puts a document's name before each variable, so that two templates fit into one cluster.
 func (t template) prefixed(text, document string) string {
 	prefix := variablePrefix(document)
-	var names []string
-	for _, v := range t.Variables {
-		names = append(names, regexp.QuoteMeta(v.Name))
-	}
+	names := lists.Map(t.Variables, func(v variable) string { return regexp.QuoteMeta(v.Name) })
 	if names == nil {
 		return text
 	}

@@ -13,6 +13,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/exit"
 	"github.com/holdfast-ha/holdfast/crm/internal/service/drbd"
 	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/internal/lists"
 	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 	"github.com/holdfast-ha/holdfast/internal/plain"
 	"github.com/holdfast-ha/holdfast/policy"
@@ -56,10 +57,7 @@ The exit code is 105 for an option without a value or default.`,
 		Example: "  crm configure get_property no-quorum-policy\n  crm configure get_property --true stonith-enabled",
 		Args:    console.Takes(1, -1, "a cluster option"),
 		ValidArgsFunction: func(_ *cobra.Command, args []string, prefix string) ([]string, cobra.ShellCompDirective) {
-			var names []string
-			for _, o := range optionDefaults {
-				names = append(names, strings.Fields(o[0])...)
-			}
+			names := lists.FlatMap(optionDefaults, func(o [2]string) []string { return strings.Fields(o[0]) })
 			return console.Matching(names, args, prefix), console.WordsOnly
 		},
 		RunE: func(cmd *cobra.Command, args []string) error { return showOptions(cmd.Context(), app, args, asBoolean) },

@@ -17,6 +17,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/migrate/hclindex"
 	"github.com/holdfast-ha/holdfast/crm/internal/migrate/importer/model"
 	"github.com/holdfast-ha/holdfast/crm/internal/observe/mask"
+	"github.com/holdfast-ha/holdfast/internal/lists"
 	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 	"github.com/holdfast-ha/holdfast/policy"
 )
@@ -165,10 +166,7 @@ func keysIn(blocks []ShownBlock) map[string]bool {
 // ShowBlocks prints pieces of the configuration.
 func ShowBlocks(a *console.App, blocks []ShownBlock) error {
 	return a.ShowAsIs(blocks, func() string {
-		var texts []string
-		for _, b := range blocks {
-			texts = append(texts, strings.TrimRight(b.Text, "\n")+"\n")
-		}
+		texts := lists.Map(blocks, func(b ShownBlock) string { return strings.TrimRight(b.Text, "\n") + "\n" })
 		return a.Source(strings.Join(slices.Compact(texts), "\n"))
 	})
 }

@@ -19,6 +19,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/codes"
 	"github.com/holdfast-ha/holdfast/crm/internal/finding"
 	"github.com/holdfast-ha/holdfast/crm/internal/jobs/jobcmd"
+	"github.com/holdfast-ha/holdfast/internal/lists"
 	"github.com/holdfast-ha/holdfast/internal/nearest"
 	"github.com/holdfast-ha/holdfast/policy"
 )
@@ -112,11 +113,8 @@ const (
 	allCodes   = "codes"
 )
 
-func codeNames() (names []string) {
-	for _, x := range codes.All() {
-		names = append(names, string(x.Code))
-	}
-	return names
+func codeNames() []string {
+	return lists.Map(codes.All(), func(x finding.Explanation) string { return string(x.Code) })
 }
 
 // explainCode prints what a code means, or lists all codes.
@@ -124,10 +122,7 @@ func explainCode(a *console.App, word string) error {
 	if word == "" || word == allCodes {
 		all := codes.All()
 		return a.Show(all, func() string {
-			var rows [][]string
-			for _, x := range all {
-				rows = append(rows, []string{string(x.Code), x.Meaning})
-			}
+			rows := lists.Map(all, func(x finding.Explanation) []string { return []string{string(x.Code), x.Meaning} })
 			return console.Table(rows)
 		})
 	}

@@ -10,6 +10,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/api"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/console"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/exit"
+	"github.com/holdfast-ha/holdfast/internal/lists"
 	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 )
 
@@ -53,10 +54,7 @@ Exit codes: 0; 102 if the daemon is not reachable; with "simple" 0 (OK), 1 (WARN
 
 func completeStatus(a *console.App) console.Completer {
 	return func(cmd *cobra.Command, args []string, prefix string) ([]string, cobra.ShellCompDirective) {
-		var words []string
-		for _, w := range mapkeys.Sorted(statusWords) {
-			words = append(words, w+"\t"+statusWords[w])
-		}
+		words := lists.Map(mapkeys.Sorted(statusWords), func(w string) string { return w + "\t" + statusWords[w] })
 		n := a.Names(cmd)
 		return console.Matching(slices.Concat(words, console.Described(n.Resources, n.Objects), n.Nodes), args, prefix), console.WordsOnly
 	}

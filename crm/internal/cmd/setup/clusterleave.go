@@ -130,15 +130,7 @@ const leavePause = 3 * time.Second
 
 // awaitLeaving lets a node leave. That takes minutes if a service does not stop, so it tells what it waits for.
 func awaitLeaving(ctx context.Context, a *console.App, node string, leave func(context.Context) (*api.Change, error)) error {
-	last := ""
-	stop := console.Meanwhile(ctx, leavePause, func(ctx context.Context) {
-		if st, err := a.API().Status(ctx); err == nil {
-			if text := leavingText(st, node); text != "" && text != last {
-				a.Note("%s", text)
-				last = text
-			}
-		}
-	})
+	stop := tellWaits(ctx, a, func(st *api.Status) string { return leavingText(st, node) })
 	change, err := leave(ctx)
 	if stop(); err != nil {
 		return err

@@ -13,6 +13,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/exit"
 	"github.com/holdfast-ha/holdfast/crm/internal/node/gctune"
 	"github.com/holdfast-ha/holdfast/crm/witness"
+	"github.com/holdfast-ha/holdfast/internal/lists"
 	"github.com/holdfast-ha/holdfast/membership/identity"
 	"github.com/holdfast-ha/holdfast/packaging"
 )
@@ -199,10 +200,7 @@ func completeVotes(a *console.App) console.Completer {
 		if err != nil {
 			return nil, console.WordsOnly
 		}
-		var names []string
-		for _, v := range votes {
-			names = append(names, v.Cluster)
-		}
+		names := lists.Map(votes, func(v api.Vote) string { return v.Cluster })
 		return console.Matching(names, args, prefix), console.WordsOnly
 	}
 }

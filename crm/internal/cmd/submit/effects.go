@@ -8,6 +8,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/api"
 	"github.com/holdfast-ha/holdfast/crm/config"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/console"
+	"github.com/holdfast-ha/holdfast/internal/lists"
 	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 	"github.com/holdfast-ha/holdfast/policy"
 )
@@ -67,10 +68,7 @@ func effects(p *api.Plan) []string {
 	if p.Later != nil {
 		out = append(out, p.LaterText())
 	}
-	var renamed []string
-	for _, old := range mapkeys.Sorted(p.Renamed) {
-		renamed = append(renamed, old+" -> "+p.Renamed[old])
-	}
+	renamed := lists.Map(mapkeys.Sorted(p.Renamed), func(old string) string { return old + " -> " + p.Renamed[old] })
 	out = slices.Concat(out, listed("Stops and starts again", restarting(p, nil)), listed("Stops, and starts under a new name", renamed))
 	for _, m := range p.Ends {
 		out = append(out, fmt.Sprintf("Clears this setting, because %s is removed: %s%s", m.Object, m.Text, console.ByWhom(m)))
@@ -205,11 +203,5 @@ func restarting(p *api.Plan, except map[string]bool) []string {
 }
 
 func nodesOf(list []policy.Placement) []string {
-	var out []string
-	for _, p := range list {
-		if !slices.Contains(out, p.Node) {
-			out = append(out, p.Node)
-		}
-	}
-	return out
+	return lists.Distinct(lists.Map(list, func(p policy.Placement) string { return p.Node }))
 }

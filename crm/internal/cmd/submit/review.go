@@ -10,6 +10,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/console"
 	"github.com/holdfast-ha/holdfast/crm/internal/finding"
+	"github.com/holdfast-ha/holdfast/internal/lists"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -111,10 +112,7 @@ func acts(a *console.App, p *api.Plan) bool {
 
 // reviewSummary asks about plans if summary has something to say of one, or if a finding asks.
 func reviewSummary(a *console.App, summary func(*api.Plan) []string, plans ...*api.Plan) error {
-	var lines []string
-	for _, p := range plans {
-		lines = append(lines, summary(p)...)
-	}
+	lines := lists.FlatMap(plans, summary)
 	return review(a, question{summary: strings.Join(lines, "\n"), found: findingsOf(plans...), always: len(lines) > 0})
 }
 

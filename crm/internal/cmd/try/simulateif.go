@@ -11,6 +11,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/cmd/exit"
 	"github.com/holdfast-ha/holdfast/crm/internal/language/static"
 	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/internal/lists"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -62,10 +63,7 @@ func (g *imagining) say(format string, args ...any) {
 func (g *imagining) node(name string) (*policy.Node, *policy.NodeState, error) {
 	i := slices.IndexFunc(g.in.Config.Nodes, func(n policy.Node) bool { return strings.EqualFold(n.Name, name) || n.ID == name })
 	if i < 0 {
-		var known []string
-		for _, n := range g.in.Config.Nodes {
-			known = append(known, n.Name)
-		}
+		known := lists.Map(g.in.Config.Nodes, func(n policy.Node) string { return n.Name })
 		return nil, nil, exit.Errorf(exit.NoSuchObject, "there is no node %s: the file contains %s", name, strings.Join(known, ", "))
 	}
 	n := &g.in.Config.Nodes[i]
@@ -152,9 +150,9 @@ func (g *imagining) ticket(verb, id string) error {
 // operation imagines a result: "web_monitor_10000@n1=7".
 func (g *imagining) operation(text string) error {
 	bad := exit.Errorf(exit.Usage, "--if op=%s: write RESOURCE_OPERATION_INTERVAL@NODE=RC, such as web_monitor_10000@n1=7 (the interval in milliseconds)", text)
-	head, rcText, ok1 := cutLast(text, "=")
-	key, nodeName, ok2 := cutLast(head, "@")
-	op, intervalText, ok3 := cutLast(key, "_")
+	head, rcText, ok1 := strings.CutLast(text, "=")
+	key, nodeName, ok2 := strings.CutLast(head, "@")
+	op, intervalText, ok3 := strings.CutLast(key, "_")
 	rc, err1 := strconv.ParseInt(rcText, 10, 32)
 	interval, err2 := strconv.ParseInt(intervalText, 10, 64)
 	if !ok1 || !ok2 || !ok3 || err1 != nil || err2 != nil || interval < 0 || rc < 0 {
@@ -184,14 +182,6 @@ func (g *imagining) operation(text string) error {
 	g.record(s, rsc, name, policy.OpRecord{Operation: task, IntervalMS: interval, RC: rc, OnNode: n.Name})
 	g.say("%s of %s on %s exits with %d", task, name, n.Name, rc)
 	return nil
-}
-
-func cutLast(s, sep string) (before, after string, found bool) {
-	i := strings.LastIndex(s, sep)
-	if i < 0 {
-		return s, "", false
-	}
-	return s[:i], s[i+len(sep):], true
 }
 
 func findPrimitive(c *policy.Config, name string) *policy.Resource {

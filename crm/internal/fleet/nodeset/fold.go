@@ -5,6 +5,8 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/holdfast-ha/holdfast/internal/lists"
 )
 
 // hole stands in a pattern for a number.
@@ -41,11 +43,7 @@ func Fold(names []string) string {
 	for axis := axes - 1; axis >= 0; axis-- {
 		blocks = mergeAlong(axis, blocks)
 	}
-	texts := make([]string, len(blocks))
-	for i, b := range blocks {
-		texts[i] = b.text(-1)
-	}
-	return strings.Join(texts, ",")
+	return strings.Join(lists.Map(blocks, func(b block) string { return b.text(-1) }), ",")
 }
 
 // mergeAlong joins the blocks that differ in one axis only. Sorted blocks give sorted axes.

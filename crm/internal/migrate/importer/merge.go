@@ -166,10 +166,7 @@ func nothingLost(before, after config.Set, members []string) error {
 	opt := config.Options{NoLints: true, KnownNodes: members}
 	old, _ := config.Decode(before, opt)
 	merged, _ := config.Decode(after, opt)
-	kept := map[string]bool{}
-	for _, name := range slices.Concat(merged.Names.Resources, merged.Names.Constraints) {
-		kept[name] = true
-	}
+	kept := lists.Set(slices.Concat(merged.Names.Resources, merged.Names.Constraints))
 	lost := slices.DeleteFunc(slices.Concat(old.Names.Resources, old.Names.Constraints), func(name string) bool { return kept[name] })
 	if len(lost) > 0 {
 		return fmt.Errorf("the update replaces a block that also defines %s: add the missing definitions to the file, or use 'crm configure edit'", strings.Join(lost, ", "))

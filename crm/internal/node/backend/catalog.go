@@ -10,6 +10,7 @@ import (
 	"github.com/holdfast-ha/holdfast/agents"
 	"github.com/holdfast-ha/holdfast/crm/config"
 	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
+	"github.com/holdfast-ha/holdfast/internal/lists"
 	"github.com/holdfast-ha/holdfast/internal/nearest"
 )
 
@@ -147,11 +148,7 @@ func (c *Catalog) Owns(spec agents.Spec, params map[string]string) []agents.Poss
 
 // Agents lists what can be written as an agent.
 func (c *Catalog) Agents() []string {
-	var out []string
-	for _, name := range c.all() {
-		out = append(out, strings.TrimPrefix(written(name), "stonith:"))
-	}
-	return out
+	return lists.Map(c.all(), func(name string) string { return strings.TrimPrefix(written(name), "stonith:") })
 }
 
 // written is an agent's name as a configuration has it: built-in ones go

@@ -78,8 +78,7 @@ func (u *unfencing) run(barrier Done) {
 
 // ended reports the device's own reason: the operation's error says "is not fenced".
 func (u *unfencing) ended(d Done) {
-	var failed fencing.Failed
-	if errors.As(d.Err, &failed) && len(failed.Reasons) > 0 {
+	if failed, ok := errors.AsType[fencing.Failed](d.Err); ok && len(failed.Reasons) > 0 {
 		d.Err = fmt.Errorf("%s: %s", failed.Reasons[0].Device, failed.Reasons[0].Text)
 	}
 	u.report(d.Err)

@@ -15,6 +15,7 @@
 package healthport
 
 import (
+	"cmp"
 	"encoding/json"
 	"net/http"
 	"slices"
@@ -79,9 +80,7 @@ func answer(n Node, r *http.Request) (int, Answer) {
 			name, kind = kind, "health"
 		}
 	}
-	if kind == "" {
-		kind = "primary"
-	}
+	kind = cmp.Or(kind, "primary")
 	switch {
 	case !slices.Contains(kinds, kind):
 		return http.StatusNotFound, Answer{Error: "valid paths are /" + strings.Join(kinds, ", /") + ", optionally prefixed with /RESOURCE"}

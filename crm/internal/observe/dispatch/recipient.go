@@ -12,6 +12,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/config"
 	"github.com/holdfast-ha/holdfast/crm/internal/observe/history"
 	"github.com/holdfast-ha/holdfast/crm/internal/observe/trace"
+	"github.com/holdfast-ha/holdfast/internal/lists"
 )
 
 // wants is what a recipient is sent.
@@ -55,12 +56,8 @@ func wanted(a config.Alert) []wants {
 	if len(a.Select) == 0 && a.Kind == "otlp" {
 		return []wants{wantsTraces}
 	}
-	var out []wants
-	for _, w := range []wants{wantsHistory, wantsTraces, wantsLogs} {
-		if slices.Contains(a.Select, string(w)) {
-			out = append(out, w)
-		}
-	}
+	optional := []wants{wantsHistory, wantsTraces, wantsLogs}
+	out := lists.Filter(optional, func(w wants) bool { return slices.Contains(a.Select, string(w)) })
 	if len(out) == 0 || slices.ContainsFunc(a.Select, func(s string) bool { return !slices.Contains(out, wants(s)) }) {
 		out = append(out, wantsAlerts)
 	}

@@ -98,12 +98,7 @@ func WhyNot(st *state.State, c apitypes.Cluster, moving *decide.Decision, name, 
 			reasons = append(reasons, n.Why...)
 		}
 	}
-	var why []string
-	for _, r := range reasons {
-		if text := r.Text + inBrackets(r.Pos); !slices.Contains(why, text) {
-			why = append(why, text)
-		}
-	}
+	why := lists.Distinct(lists.Map(reasons, func(r policy.Reason) string { return r.Text + inBrackets(r.Pos) }))
 	if len(why) == 0 {
 		return "the placement policy selects another node"
 	}

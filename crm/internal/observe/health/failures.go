@@ -16,15 +16,13 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/service/db"
 	"github.com/holdfast-ha/holdfast/crm/render"
 	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/internal/lists"
 	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
 func listFailures(b *report.Builder) {
-	barred := map[policy.Barred]bool{}
-	for _, one := range b.Decision.Plan.Barred {
-		barred[one] = true
-	}
+	barred := lists.Set(b.Decision.Plan.Barred)
 	for _, f := range render.Failures(b.Failed.Status(b.Cluster.Leader, b.Cluster.Quorum)) {
 		b.Out.Failures = append(b.Out.Failures, apitypes.Failure{
 			Resource: f.Resource, Operation: f.Operation, Interval: f.IntervalMS, Node: f.Node, RC: f.RC, Result: render.ResultText(f.RC),

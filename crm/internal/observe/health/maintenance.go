@@ -10,6 +10,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/lookup"
 	"github.com/holdfast-ha/holdfast/crm/internal/observe/health/report"
 	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/internal/lists"
 	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 	"github.com/holdfast-ha/holdfast/policy"
 )
@@ -53,10 +54,7 @@ func unmanagedAndStopped(b *report.Builder) {
 
 // unmanagedAs names the unmanaged primitives of a resource whose highest role is the given one.
 func unmanagedAs(r apitypes.Resource, role policy.Role) []string {
-	var names []string
-	for _, child := range r.Children {
-		names = append(names, unmanagedAs(child, role)...)
-	}
+	names := lists.FlatMap(r.Children, func(child apitypes.Resource) []string { return unmanagedAs(child, role) })
 	if r.Kind == policy.Primitive && r.Unmanaged && r.Role == role && !r.Disabled && !r.Orphaned && !r.Failed && !r.StandsBy && !r.AwaitsTicket && r.Pending == "" {
 		names = append(names, r.ID)
 	}
@@ -126,10 +124,7 @@ func LeftRunningText(node, resources string) string {
 
 func leftRunning(b *report.Builder) {
 	for _, node := range mapkeys.Sorted(b.State.Nodes) {
-		var names []string
-		for _, k := range b.State.Nodes[node].Kept {
-			names = append(names, state.BaseName(k.Resource))
-		}
+		names := lists.Map(b.State.Nodes[node].Kept, func(k state.Kept) string { return state.BaseName(k.Resource) })
 		if len(names) > 0 {
 			b.Warn(LeftRunning, "%s", LeftRunningText(node, strings.Join(names, ", "))).On(node)
 		}

@@ -14,6 +14,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/service/lb"
 	"github.com/holdfast-ha/holdfast/crm/internal/service/lb/lbhealth"
 	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/internal/lists"
 	"github.com/holdfast-ha/holdfast/internal/mapkeys"
 	"github.com/holdfast-ha/holdfast/policy"
 )
@@ -104,12 +105,8 @@ func listSettings(b *report.Builder) {
 func rule(b *report.Builder, r apitypes.ManualRule) { b.Out.Manual = append(b.Out.Manual, r) }
 
 func resourceSetting(b *report.Builder, name string, set state.ResourceSetting) {
-	made := 0
-	for _, value := range []string{set.TargetRole, set.Maintenance, set.Managed} {
-		if value != "" {
-			made++
-		}
-	}
+	values := []string{set.TargetRole, set.Maintenance, set.Managed}
+	made := lists.Count(values, func(value string) bool { return value != "" })
 	add := func(id, text, undo string) {
 		setting := map[string]string{"managed": "is-managed"}[id]
 		by, at := author(b, "", name, cmp.Or(setting, id), made == 1, set.By, set.At)
@@ -151,12 +148,7 @@ func undo(b *report.Builder, name, meta string, against bool, command string) st
 
 // clearing is the command that removes exactly one rule or move.
 func clearing(b *report.Builder, name, node string) string {
-	count := 0
-	for _, r := range b.State.Settings.Rules {
-		if r.Resource == name {
-			count++
-		}
-	}
+	count := lists.Count(b.State.Settings.Rules, func(r state.ManualRule) bool { return r.Resource == name })
 	if _, moving := b.State.Settings.Moves[name]; moving {
 		count++
 	}

@@ -11,6 +11,7 @@ import (
 	"sync"
 
 	"github.com/holdfast-ha/holdfast/crm/config"
+	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/internal/secretive"
 )
@@ -184,11 +185,7 @@ func (s *Sensitive) Within(st *state.State, params map[string]string) []string {
 	var values []string
 	for _, v := range versions {
 		if read[v.Version] = s.read[v.Version]; read[v.Version] == nil {
-			docs := make([]config.Document, len(v.Documents))
-			for i, d := range v.Documents {
-				docs[i] = config.Document{Name: d.Name, Text: []byte(d.Text)}
-			}
-			read[v.Version] = config.SensitiveIn(config.NewSet(docs...))
+			read[v.Version] = config.SensitiveIn(apitypes.SetOf(v.Documents))
 		}
 		values = append(values, read[v.Version].Within(params)...)
 	}

@@ -8,6 +8,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/crm/internal/finding"
 	"github.com/holdfast-ha/holdfast/internal/datagate"
+	"github.com/holdfast-ha/holdfast/internal/lists"
 )
 
 // The codes of 'crm db'.
@@ -105,9 +106,6 @@ func (s Survey) Promote(node string) (all []string) {
 
 // Restore says how far the data goes that a backup replaces.
 func (s Survey) Restore() []string {
-	var where []string
-	for _, c := range s.Copies {
-		where = append(where, c.String())
-	}
+	where := lists.Strings(s.Copies)
 	return []string{"the database loses all writes that were made after the backup: " + strings.Join(where, "; ")}
 }

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/holdfast-ha/holdfast/agents/balance"
+	"github.com/holdfast-ha/holdfast/internal/lists"
 )
 
 // OwnPorts are the ports of a service that none of the others has on its address.
@@ -25,11 +26,7 @@ func OwnPorts(s balance.Service, others iter.Seq[balance.Service]) []balance.Lis
 
 // closedPorts lists the [OwnPorts] of a former service, or is "".
 func closedPorts(old balance.Service, others iter.Seq[balance.Service]) string {
-	var texts []string
-	for _, l := range OwnPorts(old, others) {
-		texts = append(texts, l.String())
-	}
-	return strings.Join(texts, ", ")
+	return strings.Join(lists.Strings(OwnPorts(old, others)), ", ")
 }
 
 func withoutPorts(list []balance.Listen, taken balance.Listen) (left []balance.Listen) {

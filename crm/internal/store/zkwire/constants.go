@@ -54,7 +54,6 @@ func (t Type) Writes() bool {
 // Xids that name no request.
 const (
 	EventXid int32 = -1
-	PingXid  int32 = -2
 )
 
 // Code is the outcome of a request.

@@ -241,8 +241,7 @@ func settingsOf(rules []api.ManualRule) []setting {
 		s := setting{ManualRule: m}
 		for _, a := range undoing(m) {
 			if a.command() == m.Undo {
-				b := a.button()
-				s.Button = &b
+				s.Button = new(a.button())
 			}
 		}
 		out = append(out, s)

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/internal/check"
+	"github.com/holdfast-ha/holdfast/internal/lists"
 )
 
 // checkers are keepalived's, each with its kind of check and its default of retry.
@@ -169,10 +170,7 @@ func (t *translator) httpQuestion(b *block, c checker, url *statement) {
 		b.set("insecure", true) // keepalived accepts any certificate
 		c.all("enable_sni")
 	}
-	var codes []string
-	for _, s := range url.all("status_code") {
-		codes = append(codes, s.words[1:]...)
-	}
+	codes := lists.FlatMap(url.all("status_code"), func(s *statement) []string { return s.words[1:] })
 	b.setList("status", codes)
 	t.pattern(b, url)
 }

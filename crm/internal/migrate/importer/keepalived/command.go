@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/holdfast-ha/holdfast/crm/internal/migrate/importer/model"
+	"github.com/holdfast-ha/holdfast/internal/lists"
 	"github.com/holdfast-ha/holdfast/internal/plain"
 )
 
@@ -42,11 +43,7 @@ func shellQuote(text string) string {
 
 // shellLine is the line that a shell splits into these words, and does not expand.
 func shellLine(words []string) string {
-	quoted := make([]string, len(words))
-	for i, word := range words {
-		quoted[i] = shellQuote(word)
-	}
-	return strings.Join(quoted, " ")
+	return strings.Join(lists.Map(words, shellQuote), " ")
 }
 
 // scriptDir is where a person is asked to put the commands that have a password.

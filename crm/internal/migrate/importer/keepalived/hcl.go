@@ -8,6 +8,7 @@ import (
 	"github.com/hashicorp/hcl/v2/hclwrite"
 
 	"github.com/holdfast-ha/holdfast/crm/config/hclformat"
+	"github.com/holdfast-ha/holdfast/internal/lists"
 )
 
 // block is a block of HCL.
@@ -69,10 +70,7 @@ func (b *block) withEmpty(names ...string) {
 
 // setList adds a list of texts unless it is empty.
 func (b *block) setList(name string, texts []string, from ...*statement) {
-	quoted := make([]string, len(texts))
-	for i, text := range texts {
-		quoted[i] = hclformat.Quote(text)
-	}
+	quoted := lists.Map(texts, hclformat.Quote)
 	if len(texts) > 0 {
 		b.arguments = append(b.arguments, argument{name, "[" + strings.Join(quoted, ", ") + "]", strings.Join(texts, ","), takeComments(from...)})
 	}

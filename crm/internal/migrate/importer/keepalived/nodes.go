@@ -149,16 +149,11 @@ func (t *translator) gatherGlobals() {
 }
 
 // addressesOf are the addresses of an instance, without their prefix lengths.
-func addressesOf(s *statement) (addresses []string) {
-	for _, list := range s.children {
-		if s.is("vrrp_instance") && list.is("virtual_ipaddress") {
-			for _, line := range list.children {
-				address, _, _ := strings.Cut(line.keyword(), "/")
-				addresses = append(addresses, address)
-			}
-		}
+func addressesOf(s *statement) []string {
+	if !s.is("vrrp_instance") {
+		return nil
 	}
-	return addresses
+	return addressesIn(s, "virtual_ipaddress")
 }
 
 // addressKey is the first address of an instance, else "".

@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+
+	"github.com/holdfast-ha/holdfast/internal/lists"
 )
 
 // ownerPriority is that of the node which owns an instance's addresses (RFC 5798, section 5.2.4).
@@ -44,11 +46,8 @@ func (t *translator) groupRanks(g *group) []rank {
 	return ranks
 }
 
-func nodesOf(ranks []rank) (names []string) {
-	for _, r := range ranks {
-		names = append(names, r.node)
-	}
-	return names
+func nodesOf(ranks []rank) []string {
+	return lists.Map(ranks, func(r rank) string { return r.node })
 }
 
 // confine makes the location that keeps a resource on some nodes. A cluster may have more nodes than
@@ -58,10 +57,7 @@ func (t *translator) confine(resource string, nodes []string, s *statement) []*b
 		t.remark(s, "avoids = [NODE]", "%s may run on every node of the cluster, because a single file does not list the nodes. Import all nodes' files together, or write:", resource)
 		return nil
 	}
-	var others []string
-	for _, node := range nodes {
-		others = append(others, fmt.Sprintf("node.name != %q", node))
-	}
+	others := lists.Map(nodes, func(node string) string { return fmt.Sprintf("node.name != %q", node) })
 	b, rule := newBlock("location", t.name(resource+"_nodes", s)), newBlock("rule")
 	b.set("resource", resource)
 	rule.set("when", strings.Join(others, " && "))

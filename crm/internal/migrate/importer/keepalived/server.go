@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/holdfast-ha/holdfast/agents/balance"
+	"github.com/holdfast-ha/holdfast/internal/lists"
 )
 
 // maxListeners bounds what a virtual_server_group expands to.
@@ -273,10 +274,7 @@ func serverBlocks(s service, servers []realServer) (blocks []*block) {
 func (t *translator) whenServersFail(b *block, s service, servers []realServer) {
 	quorum := s.last("quorum")
 	if wanted := t.number(quorum, 1, 0, 1<<30); wanted > 1 {
-		var weights []int
-		for _, server := range servers {
-			weights = append(weights, t.weight(s, server.statement))
-		}
+		weights := lists.Map(servers, func(server realServer) int { return t.weight(s, server.statement) })
 		slices.Sort(weights)
 		count := 0
 		for sum := 0; sum < wanted && count < len(weights); count++ {

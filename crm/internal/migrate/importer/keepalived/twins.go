@@ -76,17 +76,18 @@ func (t *translator) lostDifferences() {
 
 // lostAddresses ends a remark with the addresses that only the twin has. It is "" if there are none.
 func (w *twin) lostAddresses(taken *statement) string {
-	kept := addressesIn(taken)
-	if lost := slices.DeleteFunc(addressesIn(w.statement), func(a string) bool { return slices.Contains(kept, a) }); len(lost) > 0 {
+	all := []string{"virtual_ipaddress", "virtual_ipaddress_excluded"}
+	kept := addressesIn(taken, all...)
+	if lost := slices.DeleteFunc(addressesIn(w.statement, all...), func(a string) bool { return slices.Contains(kept, a) }); len(lost) > 0 {
 		return ", which leaves out " + strings.Join(lost, ", ")
 	}
 	return ""
 }
 
-// addressesIn are the virtual addresses of an instance, without their prefix lengths.
-func addressesIn(s *statement) (addresses []string) {
+// addressesIn returns the addresses in some lists of an instance, without their prefix lengths.
+func addressesIn(s *statement, keywords ...string) (addresses []string) {
 	for _, list := range s.children {
-		if list.is("virtual_ipaddress", "virtual_ipaddress_excluded") {
+		if list.is(keywords...) {
 			for _, line := range list.children {
 				address, _, _ := strings.Cut(line.keyword(), "/")
 				addresses = append(addresses, address)

@@ -12,6 +12,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/service/lb"
 	"github.com/holdfast-ha/holdfast/crm/internal/service/lb/lbhealth"
 	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/internal/lists"
 	"github.com/holdfast-ha/holdfast/internal/plain"
 )
 
@@ -109,10 +110,7 @@ func allFail(c *guard.Case, v lb.View, resource string, service balance.Service,
 	if director == "" || v.Absence(director) != "" || len(servers) == 0 || len(servers) > fewServers {
 		return ""
 	}
-	var names []string
-	for _, server := range servers {
-		names = append(names, server.Name)
-	}
+	names := lists.Map(servers, func(server balance.Server) string { return server.Name })
 	failed := map[string]bool{}
 	for _, r := range c.Answers.Failures(append(inquiry.TrialsOn(v.State, nil, service.Clone, names...), inquiry.ServerTrial(resource, director, service, servers))) {
 		server := cmp.Or(r.Server, r.Node)
