@@ -117,9 +117,6 @@ func mustFixture(t testing.TB, text string) Input {
 	return in
 }
 
-//go:fix inline
-func str(s string) *string { return new(s) }
-
 func (f *fixture) line(w []string, line string) error {
 	if len(w) > 2 && w[1] == "on" && strings.HasSuffix(w[2], ":") {
 		_, events, _ := strings.Cut(line, w[2])
