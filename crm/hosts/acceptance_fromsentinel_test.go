@@ -72,7 +72,7 @@ func TestRedisIsAdoptedFromSentinel(t *testing.T) {
 	defer client.Close()
 	w := writeRows(c.lab, func(context.Context, dialer) (rows, error) { return sentinelRows{client}, nil })
 	defer w.stop()
-	mustExec(t, c.lab, hosts.Client, "sh", "-c", `NODE_PATH=$0/lib/node_modules $0/bin/node -e "$1" >/tmp/confirmed 2>/tmp/errors &`, node, ioredisClient)
+	mustExec(t, c.lab, hosts.Client, "sh", "-c", `NODE_PATH=$0/lib/node_modules $0/bin/node -e "$1" >/tmp/confirmed 2>/tmp/errors & echo $! >/tmp/pid`, node, ioredisClient)
 	bothWrite := func(ready func(*api.Status) bool) {
 		t.Helper()
 		c.await("go-redis writes", time.Minute, func(s *api.Status) bool {
@@ -162,7 +162,7 @@ func TestRedisIsAdoptedFromSentinel(t *testing.T) {
 	if bothWrite(c.streams); servers() != before {
 		t.Error("the second adoption has restarted or copied a server")
 	}
-	lost := c.script(hosts.Client, "pkill -x node; cd /tmp; "+cli+"-h 10.77.0.12 smembers ioredis | sort >stored; sort confirmed | comm -23 - stored")
+	lost := c.script(hosts.Client, "cd /tmp; kill $(cat pid); "+cli+"-h 10.77.0.12 smembers ioredis | sort >stored; sort confirmed | comm -23 - stored")
 	if w.lost(t) > 0 || lost != "" {
 		t.Errorf("confirmed rows are lost; those of ioredis: %q", lost)
 	}
