@@ -1,14 +1,17 @@
 package api
 
 import (
+	"context"
 	"slices"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
+	"github.com/holdfast-ha/holdfast/crm/internal/node/backend"
 	"github.com/holdfast-ha/holdfast/crm/internal/service/db/dbhealth"
 	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/internal/datagate"
 	"github.com/holdfast-ha/holdfast/internal/testenv"
 	"github.com/holdfast-ha/holdfast/policy"
 )
@@ -67,27 +70,16 @@ func TestChangesOfADatabaseThatAreRefused(t *testing.T) {
 func TestNoOperationErasesTheRestartOfARebuild(t *testing.T) {
 	for _, task := range []string{policy.TaskStart, policy.TaskMonitor} {
 		f, c, _ := withDatabase(t)
-		due := func(task string) policy.Action {
-			d, err := f.Decision(time.Now())
-			if err != nil {
-				t.Fatal(err)
-			}
-			at := slices.IndexFunc(d.Ready, func(a policy.Action) bool { return a.Node == "n3" && a.Task == task })
-			if at < 0 {
-				t.Fatalf("no %s is due on n3: %+v, %+v", task, d.Ready, f.State().Pending)
-			}
-			return d.Ready[at]
-		}
 		f.frozen = true
 		f.must(t, state.Command{Restart: &state.Restart{Resource: "db", Node: "n3"}})
-		f.step(due(policy.TaskStop))
-		running := due(policy.TaskStart)
+		f.step(dueOnN3(t, f, policy.TaskStop))
+		running := dueOnN3(t, f, policy.TaskStart)
 		if task == policy.TaskStart {
 			f.order(t, running.Resource, task)
 		} else {
 			f.step(running)
 			f.must(t, state.Command{Cleanup: &state.Cleanup{Resource: "db", Node: "n3", Forget: true}})
-			running = due(task)
+			running = dueOnN3(t, f, task)
 			f.order(t, running.Resource, task)
 		}
 		done := make(chan error, 1)
@@ -130,4 +122,61 @@ func TestAnInstanceThatFailedToStartCanBeRebuilt(t *testing.T) {
 	if _, err := c.ChangeDatabase(t.Context(), "db", "rebuild", apitypes.DatabaseRequest{Node: "n3"}, false); err != nil || instance() == apitypes.InstanceStopped {
 		t.Errorf("the instance is %s: %v", instance(), err)
 	}
+}
+
+// whileRead calls a function when the server on n3 is asked for its position.
+type whileRead struct {
+	withReadings
+	happen func()
+}
+
+func (w whileRead) Services() backend.Services {
+	s := w.withReadings.Services()
+	s.Databases = w
+	return s
+}
+
+func (w whileRead) ReadDatabase(ctx context.Context, node, name string, req apitypes.ReadingRequest) (*datagate.Reading, error) {
+	if node == "n3" {
+		w.happen()
+	}
+	return w.withReadings.ReadDatabase(ctx, node, name, req)
+}
+
+// A replica that needs a rebuild often fails and restarts several times a second.
+func TestAnInstanceThatRestartsDuringTheRequestCanBeRebuilt(t *testing.T) {
+	for _, task := range []string{policy.TaskStop, policy.TaskStart} {
+		for _, ordered := range []bool{false, true} {
+			f, _, _ := withDatabase(t)
+			f.frozen = true
+			c := serve(t, whileRead{withReadings{withPostgres{f}}, func() {
+				f.must(t, state.Command{Restart: &state.Restart{Resource: "db", Node: "n3"}})
+				if task == policy.TaskStart {
+					stop := dueOnN3(t, f, policy.TaskStop)
+					f.mu.Lock() // the other nodes are being read at the same time
+					f.step(stop)
+					f.mu.Unlock()
+				}
+				if ordered {
+					f.order(t, dueOnN3(t, f, task).Resource, task)
+				}
+			}})
+			if _, err := c.ChangeDatabase(t.Context(), "db", "rebuild", apitypes.DatabaseRequest{Node: "n3"}, true); err != nil {
+				t.Errorf("before the %s (ordered: %v): %v", task, ordered, err)
+			}
+		}
+	}
+}
+
+func dueOnN3(t *testing.T, f *fakeDaemon, task string) policy.Action {
+	t.Helper()
+	d, err := f.Decision(time.Now())
+	if err != nil {
+		t.Fatal(err)
+	}
+	at := slices.IndexFunc(d.Ready, func(a policy.Action) bool { return a.Node == "n3" && a.Task == task })
+	if at < 0 {
+		t.Fatalf("no %s is due on n3: %+v, %+v", task, d.Ready, f.State().Pending)
+	}
+	return d.Ready[at]
 }

@@ -69,6 +69,8 @@ func (f *fakeDaemon) order(t *testing.T, rsc, task string) {
 	}
 	for _, a := range d.Ready {
 		if a.Resource == rsc && a.Task == task {
+			f.mu.Lock()
+			defer f.mu.Unlock()
 			f.apply(state.Command{Begin: &state.Begin{Seen: f.state.Index, Ops: []state.Operation{{
 				Key: a.ID, Node: a.Node, Action: a, Class: a.Class, Type: a.Type, Deadline: time.Now().Add(time.Hour).UnixMilli(),
 			}}}})

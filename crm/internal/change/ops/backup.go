@@ -9,7 +9,6 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/config"
 	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
 	"github.com/holdfast-ha/holdfast/crm/internal/change/guard"
-	"github.com/holdfast-ha/holdfast/crm/internal/change/preview"
 	"github.com/holdfast-ha/holdfast/crm/internal/observe/health"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/internal/mapkeys"
@@ -72,8 +71,8 @@ func (r *Request) Restore(b apitypes.Backup) (*apitypes.Change, error) {
 			}
 			return propose()
 		},
-		Describe: func(p *preview.Preview) {
-			p.Plan.Changes, p.Plan.Diagnostics = append(config.Diff(r.decodeInForce(), dec), secretChanges(&c)...), diags
+		Describe: func(judged *guard.Case) {
+			judged.Plan.Changes, judged.Plan.Diagnostics = append(config.Diff(r.decodeInForce(), dec), secretChanges(&c)...), diags
 		},
 	})
 	if err == nil {

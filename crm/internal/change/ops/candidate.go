@@ -212,8 +212,9 @@ func (r *Request) whatIf(c *candidate, from *state.State, ch Change) (*apitypes.
 			}
 		}
 	}
+	judged := &guard.Case{Intent: intent, Preview: p}
 	if ch.Describe != nil {
-		ch.Describe(p)
+		ch.Describe(judged)
 	}
 	if len(c.If) > 0 {
 		p.Plan.Imagined, p.Plan.Down = imagined.Notes, p.Down()
@@ -221,7 +222,7 @@ func (r *Request) whatIf(c *candidate, from *state.State, ch Change) (*apitypes.
 	if !imagined.Quorum {
 		p.Plan.Exposed = nil // the devices stop with all else, which is not why nothing starts
 	}
-	r.hear(&guard.Case{Intent: intent, Preview: p}, answers).FillPlan(p.Plan)
+	r.hear(judged, answers).FillPlan(p.Plan)
 	p.Plan.Findings = append(refusals, slices.DeleteFunc(p.Plan.Findings, func(f finding.Finding) bool { return slices.Contains(refusals.Texts(), f.Text) })...)
 	return p.Plan, nil
 }

@@ -10,7 +10,6 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/config"
 	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
 	"github.com/holdfast-ha/holdfast/crm/internal/change/guard"
-	"github.com/holdfast-ha/holdfast/crm/internal/change/preview"
 	"github.com/holdfast-ha/holdfast/crm/internal/lookup"
 	"github.com/holdfast-ha/holdfast/crm/internal/observe/health"
 	"github.com/holdfast-ha/holdfast/crm/internal/observe/timeline"
@@ -125,12 +124,12 @@ func (r *Request) applying(c *candidate) (Change, error) {
 			}
 			return answer, err
 		},
-		Describe: func(p *preview.Preview) {
-			p.Plan.Diagnostics, p.Plan.Ends = diags, endedSettings(p.From, cmd.SetConfig, p.Now)
-			if r.DryRun || len(p.Plan.Exposed) > 0 { // the differences cost a second reading, which few rules need
-				p.Plan.Changes = append(config.Diff(r.decodeStored(p.From), dec), secretChanges(c)...)
+		Describe: func(judged *guard.Case) {
+			judged.Plan.Diagnostics, judged.Plan.Ends = diags, endedSettings(judged.From, cmd.SetConfig, judged.Now)
+			if r.DryRun || len(judged.Plan.Exposed) > 0 { // the differences cost a second reading, which few rules need
+				judged.Plan.Changes = append(config.Diff(r.decodeStored(judged.From), dec), secretChanges(c)...)
 			}
-			p.Plan.Diagnostics = append(p.Plan.Diagnostics, secretsNotRolledBack(c, p.To)...)
+			judged.Plan.Diagnostics = append(judged.Plan.Diagnostics, secretsNotRolledBack(c, judged.To)...)
 		},
 	}, nil
 }

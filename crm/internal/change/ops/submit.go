@@ -29,8 +29,8 @@ type Change struct {
 
 	// Suppose gives the state that Carry will bring about before it proposes. The change is judged on that one.
 	Suppose func(*state.State) *state.State
-	// Describe adds to the plan what only the request knows, before the rules read it.
-	Describe func(*preview.Preview)
+	// Describe adds to the previewed case what only the request knows, before the rules read it.
+	Describe func(*guard.Case)
 	// Carry is for an accepted change that takes more than its commands. propose brings those to the log.
 	Carry func(propose func() (*apitypes.Change, error)) (*apitypes.Change, error)
 }
@@ -136,10 +136,11 @@ func (r *Request) Judge(from *state.State, ch Change, answers *inquiry.Answers) 
 		}
 		p = decided
 	}
+	c := &guard.Case{Intent: ch.Intent, Preview: p, Command: ch.last()}
 	if ch.Describe != nil {
-		ch.Describe(p)
+		ch.Describe(c)
 	}
-	verdict := r.hear(&guard.Case{Intent: ch.Intent, Preview: p, Command: ch.last()}, answers)
+	verdict := r.hear(c, answers)
 	if refusal := verdict.Refusal(r.DryRun && ch.Verb == guard.Apply); refusal != nil && !ch.Unasked {
 		return nil, nil, refusal
 	}

@@ -77,15 +77,16 @@ func rebuild(r *ops.Request, st *state.State, s surveyed, req apitypes.DatabaseR
 	if err := wouldRun(r, st, name, req.Node, cleanup); err != nil {
 		return nil, err
 	}
-	verb := guard.Restart
-	if slices.ContainsFunc(s.Instances, func(i apitypes.Instance) bool {
-		return i.Node == req.Node && (i.State == apitypes.InstanceStopped || i.State == apitypes.InstanceFailed || i.State == apitypes.InstanceChanging)
-	}) {
-		verb = guard.Cleanup // the rules for a restart require a running instance
-	}
-	ch := ops.OfResource(verb, name, apitypes.ResourceRequest{Node: req.Node, Force: req.Force},
+	ch := ops.OfResource(guard.Restart, name, apitypes.ResourceRequest{Node: req.Node, Force: req.Force},
 		fmt.Sprintf("the data of %s on %s is set aside, and copied again from %s", name, req.Node, source),
 		askRebuild(name, req.Node, true), cleanup, state.Command{Restart: &state.Restart{Resource: name, Node: req.Node}})
+	ch.Describe = func(c *guard.Case) { // a failing instance may have stopped since the survey began
+		if !slices.ContainsFunc(c.Running, func(p policy.Placement) bool {
+			return p.Node == req.Node && state.BaseName(p.Resource) == name && lookup.Running(p) && !p.Failed && p.Pending != policy.TaskStop
+		}) {
+			c.Verb = guard.Cleanup // the rules for a restart require a running instance
+		}
+	}
 	ch.Carry = func(func() (*apitypes.Change, error)) (*apitypes.Change, error) { return carryRebuild(r, ch, req.Node) }
 	answer, err := r.Submit(ch)
 	return s.withLosses(answer, s.Rebuild(req.Node, source)), err
