@@ -13,6 +13,8 @@ import (
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/holdfast-ha/holdfast/internal/times"
 )
 
 // The search for a rival: three questions, evenly spread over probeTime. A
@@ -142,13 +144,6 @@ func seek(ctx context.Context, i iface, ip netip.Addr, own map[string]bool, ques
 	return nil
 }
 
-func earlier(a, b time.Time) time.Time {
-	if a.Before(b) {
-		return a
-	}
-	return b
-}
-
 // awaitRival listens for the answer to one question. When its time is over, it reads
 // what has come all the same: this process may have been paused meanwhile, and nobody
 // has answered only if nothing is left to read.
@@ -162,7 +157,7 @@ func (p *port) awaitRival(ctx context.Context, i iface, ip netip.Addr, own map[s
 		if late {
 			unread--
 		}
-		frame, err := p.hear(earlier(until, time.Now().Add(patient)), buffer)
+		frame, err := p.hear(times.Earlier(until, time.Now().Add(patient)), buffer)
 		if err != nil {
 			return fmt.Errorf("cannot listen for duplicates of %s on %s: %w", ip, i.name, err)
 		}

@@ -8,6 +8,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/crm/api"
 	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/internal/times"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -44,9 +45,7 @@ func (d display) histories(v snapshot, n api.Node) []*resourceHistory {
 	for _, f := range n.FailCounts {
 		h := of(f.Resource)
 		h.failCount = min(h.failCount+f.Count, infinity)
-		if f.Last.After(h.lastFailure) {
-			h.lastFailure = f.Last
-		}
+		h.lastFailure = times.Later(h.lastFailure, f.Last)
 	}
 	if !d.sections["operations"] || v.state.Nodes[n.Name] == nil {
 		return list

@@ -5,6 +5,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/internal/mapkeys"
+	"github.com/holdfast-ha/holdfast/internal/times"
 )
 
 // testPause is the least time between two periodic fence tests, so that a failing device is not asked all day.
@@ -41,7 +42,7 @@ func (t *turn) testFencing() {
 			target, due = name, next
 		}
 	}
-	switch at := latest(free, due); {
+	switch at := times.Later(free, due); {
 	case target == "":
 	case t.now.Before(at):
 		t.wake(at)
@@ -49,11 +50,4 @@ func (t *turn) testFencing() {
 		t.c.testedAt = t.now
 		t.note("testing the fencing of %s (scheduled every %v)", target, every)
 	}
-}
-
-func latest(a, b time.Time) time.Time {
-	if a.After(b) {
-		return a
-	}
-	return b
 }

@@ -8,6 +8,7 @@ import (
 	"github.com/holdfast-ha/holdfast/agents"
 	"github.com/holdfast-ha/holdfast/crm/executor"
 	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/internal/times"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -115,15 +116,8 @@ func (h *actor) carryOut(op *state.Operation, done func()) {
 
 func (h *actor) report(r state.Result) {
 	r.Node, r.Incarnation = h.name, h.boot
-	h.reported = later(h.reported, h.stage.now.Add(h.stage.lag())) // results keep their order
+	h.reported = times.Later(h.reported, h.stage.now.Add(h.stage.lag())) // results keep their order
 	h.after(h.reported.Sub(h.stage.now), func() { h.stage.apply(state.Command{By: h.name, Result: &r}) })
-}
-
-func later(a, b time.Time) time.Time {
-	if a.After(b) {
-		return a
-	}
-	return b
 }
 
 // again runs a recurring monitor for as long as it stands.

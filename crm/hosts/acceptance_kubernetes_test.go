@@ -14,6 +14,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/hosts"
 	"github.com/holdfast-ha/holdfast/fencing/hostagent"
 	"github.com/holdfast-ha/holdfast/internal/testenv"
+	"github.com/holdfast-ha/holdfast/internal/times"
 )
 
 const (
@@ -234,7 +235,7 @@ func (l *kubeLoad) outage(since time.Time) (longest time.Duration) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	for _, w := range l.written {
-		longest, since = max(longest, w.at.Sub(since)), later(since, w.at)
+		longest, since = max(longest, w.at.Sub(since)), times.Later(since, w.at)
 	}
 	return longest
 }

@@ -20,6 +20,7 @@ import (
 	"github.com/holdfast-ha/holdfast/fencing/hostagent"
 	"github.com/holdfast-ha/holdfast/internal/testcluster"
 	"github.com/holdfast-ha/holdfast/internal/testenv"
+	"github.com/holdfast-ha/holdfast/internal/times"
 )
 
 // These tests run whole clusters: hosts with a systemd each, the static binary
@@ -380,7 +381,7 @@ func (c *cluster) awaitOn(since time.Time, limit time.Duration, others ...string
 	if err != nil {
 		c.t.Fatal(err)
 	}
-	answer, err := c.asked.AwaitAnswer(ctx, later(since, time.Now()))
+	answer, err := c.asked.AwaitAnswer(ctx, times.Later(since, time.Now()))
 	if err != nil {
 		c.t.Fatal(err)
 	}
@@ -405,13 +406,6 @@ func (c *cluster) awaitHolder(subject hosts.Subject, others ...string) string {
 		c.t.Fatal(err)
 	}
 	return on[0]
-}
-
-func later(a, b time.Time) time.Time {
-	if a.After(b) {
-		return a
-	}
-	return b
 }
 
 // neverTwo fails the test if the observer saw anything on two hosts.

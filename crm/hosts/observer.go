@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/internal/notify"
+	"github.com/holdfast-ha/holdfast/internal/times"
 	"github.com/vishvananda/netlink"
 	"golang.org/x/sys/unix"
 )
@@ -204,7 +205,7 @@ func (o *Observer) note(h *host, began, ended time.Time, seen map[Subject]string
 			o.spans = append(o.spans, span)
 			news = true
 		default:
-			span.Last = later(began, span.First)
+			span.Last = times.Later(began, span.First)
 		}
 	}
 	if news {

@@ -5,6 +5,8 @@ import (
 	"net/netip"
 	"strings"
 	"time"
+
+	"github.com/holdfast-ha/holdfast/internal/times"
 )
 
 // Subject is something that at most one host may have: one of the fields is set.
@@ -62,7 +64,7 @@ func (o *Observer) Overlaps() []Overlap {
 			if a.Subject != b.Subject || a.Host == b.Host {
 				continue
 			}
-			first, last := later(a.First, b.First), earlier(a.Last, b.Last)
+			first, last := times.Later(a.First, b.First), times.Earlier(a.Last, b.Last)
 			if !last.Before(first) {
 				found = append(found, Overlap{a.Subject, a, b, last.Sub(first)})
 			}
@@ -84,18 +86,4 @@ func (o *Observer) String() string {
 		fmt.Fprintf(&b, "%8.3f to %s  %s  %s  %s\n", s.First.Sub(start).Seconds(), until, s.Host, s.Subject, s.Value)
 	}
 	return b.String()
-}
-
-func later(a, b time.Time) time.Time {
-	if a.After(b) {
-		return a
-	}
-	return b
-}
-
-func earlier(a, b time.Time) time.Time {
-	if a.Before(b) {
-		return a
-	}
-	return b
 }

@@ -7,6 +7,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/agents"
 	"github.com/holdfast-ha/holdfast/agents/fake"
+	"github.com/holdfast-ha/holdfast/internal/times"
 )
 
 // answers are all that an agent can say to a monitor, which is a probe as well, to a
@@ -115,7 +116,7 @@ func stick(w *world, f Fault, h *host) func() {
 
 // flap takes all links of a node away and brings them back, again and again.
 func flap(w *world, f Fault, h *host) func() {
-	h.blamed, h.cutOff = later(h.blamed, w.now.Add(f.For+w.grace())), later(h.cutOff, w.now.Add(f.For+w.grace()))
+	h.blamed, h.cutOff = times.Later(h.blamed, w.now.Add(f.For+w.grace())), times.Later(h.cutOff, w.now.Add(f.For+w.grace()))
 	cut, over := false, false
 	toggle := func() {
 		by := 1

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/internal/times"
 	"github.com/holdfast-ha/holdfast/membership/core"
 	"github.com/holdfast-ha/holdfast/policy"
 )
@@ -68,7 +69,7 @@ func bridge(by int) func(*world, Fault, *host, *host) {
 }
 
 // fill lets every write fail until there is space again.
-func fill(w *world, f Fault, h, _ *host) { h.disk.full = later(h.disk.full, w.now.Add(f.For)) }
+func fill(w *world, f Fault, h, _ *host) { h.disk.full = times.Later(h.disk.full, w.now.Add(f.For)) }
 
 // longFreeze is how long a daemon may stand still.
 const longFreeze = 60 * time.Second
@@ -103,7 +104,7 @@ func update(w *world, _ Fault, h *host) func() {
 func crashInUpdate(w *world, f Fault, h *host) func() {
 	end := update(w, f, h)
 	w.after(f.For/4, func() {
-		h.blamed = later(h.blamed, w.now.Add(f.For+faultGrace))
+		h.blamed = times.Later(h.blamed, w.now.Add(f.For+faultGrace))
 		h.broken = true
 		h.stop("its power fails during an update")
 	})

@@ -12,6 +12,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/fencejob"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/internal/mapkeys"
+	"github.com/holdfast-ha/holdfast/internal/times"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -19,7 +20,7 @@ import (
 // may be stopped for a while.
 func (w *world) concern(rsc string, during time.Duration) {
 	for _, p := range partners(rsc) {
-		w.truth.concerned[p] = later(w.truth.concerned[p], w.now.Add(during+w.grace()))
+		w.truth.concerned[p] = times.Later(w.truth.concerned[p], w.now.Add(during+w.grace()))
 	}
 }
 
@@ -35,7 +36,7 @@ func (w *world) concernDevice(during time.Duration) {
 
 // empties records that an operator wants a node to run nothing for a while.
 func (w *world) empties(h *host, during time.Duration) {
-	h.emptied = later(h.emptied, w.now.Add(during+w.grace()))
+	h.emptied = times.Later(h.emptied, w.now.Add(during+w.grace()))
 }
 
 // interrupts checks I10: a healthy service is stopped only because of its own change or
@@ -49,7 +50,7 @@ func (t *truth) interrupts(w *world, op *state.Operation) {
 	if !h.up || h.agent.State(rsc) != fake.Started {
 		return
 	}
-	if w.now.After(later(t.concerned[rsc], later(h.blamed, h.emptied))) && !forbidden(t.state.Nodes[op.Node], rsc) {
+	if w.now.After(times.Later(t.concerned[rsc], times.Later(h.blamed, h.emptied))) && !forbidden(t.state.Nodes[op.Node], rsc) {
 		w.violate("I10", "%s is healthy on %s, but is stopped anyway: %v", rsc, h.name, op.Action.Reasons)
 	}
 }
@@ -97,7 +98,7 @@ func (t *truth) checkFenceOrder(w *world, before *state.State, f *state.FenceBeg
 		}
 		ran, t.fencedFor[rsc] = true, this
 		if h.unstopped[rsc] == h.boot { // the fencing may have been held back for any time
-			h.blamed = later(h.blamed, w.now.Add(w.grace()))
+			h.blamed = times.Later(h.blamed, w.now.Add(w.grace()))
 		}
 	}
 	switch {
@@ -133,7 +134,7 @@ func (h *host) ended(name string, a policy.Action, was fake.State, res agents.Re
 		h.w.concern(rsc, 0)
 	}
 	if a.Task == policy.TaskStop && !ok && h.ran[name] == h.boot && res.Reason != fake.Refused {
-		h.blamed = later(h.blamed, h.w.now.Add(h.w.grace())) // it may run on, so the node has to go
+		h.blamed = times.Later(h.blamed, h.w.now.Add(h.w.grace())) // it may run on, so the node has to go
 		h.unstopped[name] = h.boot
 	} else if a.Task == policy.TaskStop {
 		delete(h.unstopped, name)

@@ -8,6 +8,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/node/machineid"
 	"github.com/holdfast-ha/holdfast/internal/lists"
 	"github.com/holdfast-ha/holdfast/internal/mapkeys"
+	"github.com/holdfast-ha/holdfast/internal/times"
 	"github.com/holdfast-ha/holdfast/membership/core"
 )
 
@@ -40,7 +41,7 @@ func revert(w *world, f Fault, h, _ *host) {
 		}
 		h.stop("its disk is reverted")
 		h.disk.stored, h.boot, h.starts, h.notes, h.seed, h.reverted = stored, boot, starts, notes, seed, true
-		h.cutOff = later(h.cutOff, w.now.Add(lateNetwork))
+		h.cutOff = times.Later(h.cutOff, w.now.Add(lateNetwork))
 		cutAll(1, 1)(w, f, h, nil)
 		h.faults++
 		w.after(w.between(0, lateNetwork)*time.Duration(w.rng.IntN(2)), func() {

@@ -11,6 +11,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/node/standalone"
 	datalane "github.com/holdfast-ha/holdfast/crm/internal/store/lane"
 	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/internal/times"
 	"github.com/holdfast-ha/holdfast/membership/core"
 )
 
@@ -223,7 +224,7 @@ func (d *daemon) fatal(err error) {
 		h.endCommands()
 		h.haltAll("it was removed")
 		if n := h.w.truth.state.Nodes[h.name]; n != nil && n.Phase == state.PhaseMember { // it was called back meanwhile, and may have got orders
-			h.blamed = later(h.blamed, h.w.now.Add(h.w.grace()))
+			h.blamed = times.Later(h.blamed, h.w.now.Add(h.w.grace()))
 		}
 		h.endDaemon()
 		return

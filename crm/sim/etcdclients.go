@@ -9,6 +9,7 @@ import (
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 
 	"github.com/holdfast-ha/holdfast/crm/internal/store/kv"
+	"github.com/holdfast-ha/holdfast/internal/times"
 )
 
 // What etcd's clients use.
@@ -88,7 +89,7 @@ func (p *process) keep(session kv.Session, answered func()) {
 		sent := w.now
 		p.do(op, func(r kv.Result) {
 			if p.killed = errors.Is(r.Err, rpctypes.ErrGRPCLeaseNotFound); r.Err == nil && !l.revoked {
-				l.trusted = later(l.trusted, sent.Add(l.ttl-l.ttl/1000)) // clocks drift
+				l.trusted = times.Later(l.trusted, sent.Add(l.ttl-l.ttl/1000)) // clocks drift
 				w.checkLease(session.ID)
 				answered()
 			}

@@ -10,6 +10,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/access/secretref"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/internal/mapkeys"
+	"github.com/holdfast-ha/holdfast/internal/times"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -162,7 +163,7 @@ func thing(rsc string) string {
 // addTwin adds a second resource for web's object. The object may then run twice, and stopping
 // one resource also stops the other.
 func addTwin(w *world, f Fault, _ *host) func() {
-	w.truth.twice = later(w.truth.twice, w.now.Add(f.For+w.grace()))
+	w.truth.twice = times.Later(w.truth.twice, w.now.Add(f.For+w.grace()))
 	return w.changeResource("web", f, func(c *policy.Config) {
 		if find(c, twin) == nil {
 			c.Resources = append(c.Resources, primitive(twin))

@@ -13,6 +13,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/fencejob"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/internal/mapkeys"
+	"github.com/holdfast-ha/holdfast/internal/times"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -368,13 +369,13 @@ func (w *world) inject(f Fault) {
 	}
 	for _, o := range w.hosts {
 		if k.blames == everybody || k.blames == pendingTargets && w.now.Before(o.blamed) || k.blames >= theNode && o == h || k.blames == both && o == with {
-			o.blamed = later(o.blamed, w.now.Add(f.For+w.grace()))
+			o.blamed = times.Later(o.blamed, w.now.Add(f.For+w.grace()))
 			o.faults++
 			w.after(f.For, func() { o.faults-- })
 		}
 	}
 	if k.blames == theLinks {
-		h.cutOff = later(h.cutOff, w.now.Add(f.For+w.grace()))
+		h.cutOff = times.Later(h.cutOff, w.now.Add(f.For+w.grace()))
 	}
 	if daily {
 		w.after(f.For, d.do(w, f, h))
@@ -387,13 +388,6 @@ func (w *world) inject(f Fault) {
 // faultGrace is how long after a fault a node may still be fenced for it: for the
 // failure timeout, for not joining in time, or by a slow device.
 const faultGrace = 45 * time.Second
-
-func later(a, b time.Time) time.Time {
-	if a.After(b) {
-		return a
-	}
-	return b
-}
 
 // heal ends what may still be wrong, and cleans up as an operator would: once more when
 // what had begun before has failed, too.

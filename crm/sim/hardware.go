@@ -7,6 +7,7 @@ import (
 	"github.com/holdfast-ha/holdfast/agents/fake"
 	"github.com/holdfast-ha/holdfast/crm/executor"
 	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/internal/times"
 	"github.com/holdfast-ha/holdfast/membership/core"
 )
 
@@ -33,7 +34,7 @@ func onEveryHost(effect func(*world, Fault, *host, *host)) func(*world, Fault, *
 
 // fillAll leaves every node only its reserve, which outlasts the entries of a run.
 func fillAll(w *world, f Fault, _, _ *host) {
-	w.disksFull = later(w.disksFull, w.now.Add(f.For))
+	w.disksFull = times.Later(w.disksFull, w.now.Add(f.For))
 	for _, h := range w.hosts {
 		if w.opts.mutant.noReserve {
 			fill(w, f, h, nil)

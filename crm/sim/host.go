@@ -13,6 +13,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/executor"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/internal/boot"
+	"github.com/holdfast-ha/holdfast/internal/times"
 	"github.com/holdfast-ha/holdfast/membership/core"
 )
 
@@ -123,7 +124,7 @@ func (h *host) countEntry() {
 		return
 	}
 	w := h.w
-	h.blamed = later(h.blamed, w.now.Add(h.outage+w.grace()))
+	h.blamed = times.Later(h.blamed, w.now.Add(h.outage+w.grace()))
 	w.after(w.between(0, 3*time.Millisecond), func() {
 		h.broken = true
 		h.stop("its power fails while it applies a log entry")

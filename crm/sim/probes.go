@@ -4,6 +4,7 @@ import (
 	"math/rand/v2"
 	"time"
 
+	"github.com/holdfast-ha/holdfast/internal/times"
 	"github.com/holdfast-ha/holdfast/membership/core"
 )
 
@@ -52,7 +53,7 @@ func drawHiccups(rng *rand.Rand, nodes int, during time.Duration, faults []Fault
 // hiccup silences a daemon that has been at work for a moment: two hiccups in a row would be a longer one.
 func hiccup(silence func(h *host, during time.Duration)) func(*world, Fault, *host, *host) {
 	return func(w *world, f Fault, h, _ *host) {
-		if h.daemon != nil && w.now.Sub(later(later(h.hiccup, h.frozen), h.daemon.began)) > time.Second {
+		if h.daemon != nil && w.now.Sub(times.Later(times.Later(h.hiccup, h.frozen), h.daemon.began)) > time.Second {
 			h.hiccup = w.now.Add(f.For)
 			silence(h, f.For)
 		}

@@ -14,6 +14,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/internal/lists"
 	"github.com/holdfast-ha/holdfast/internal/mapkeys"
+	"github.com/holdfast-ha/holdfast/internal/times"
 )
 
 // request is an operator's random command on its way through the API.
@@ -79,7 +80,7 @@ func (r *request) complete() bool {
 		in.Verb, in.Nodes, c.FenceBegin = guard.Fence, node, fenceRequest(r.s, r.node.Name)
 		r.carry = func() {
 			h := r.w.host(r.node.Name)
-			h.blamed = later(h.blamed, r.w.now.Add(r.lasts+r.w.grace()))
+			h.blamed = times.Later(h.blamed, r.w.now.Add(r.lasts+r.w.grace()))
 			r.on.propose(r.Command, 0, func(reply) {})
 		}
 		return c.FenceBegin != nil && r.s.HasDeviceFor(r.node.Name) && !r.on.view.Needs(r.node.Name)

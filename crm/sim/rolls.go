@@ -12,6 +12,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/fleet/roller"
 	"github.com/holdfast-ha/holdfast/crm/internal/jobs/jobstate"
 	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/internal/times"
 	"github.com/holdfast-ha/holdfast/membership/core"
 )
 
@@ -137,7 +138,7 @@ func (h *host) rebootWhenLeft(boot uint64, limit time.Time) {
 		return
 	}
 	if !w.now.Before(limit) {
-		h.blamed = later(h.blamed, w.now.Add(faultGrace))
+		h.blamed = times.Later(h.blamed, w.now.Add(faultGrace))
 	}
 	h.stop("it reboots")
 	w.after(w.between(time.Second, 8*time.Second), func() {
@@ -201,7 +202,7 @@ func (w *world) loseAtStep(node string) {
 		f.For /= 4
 	}
 	wait := w.between(0, 200*time.Millisecond)
-	w.rolls.lossesEnd = later(w.rolls.lossesEnd, w.now.Add(wait+f.For))
+	w.rolls.lossesEnd = times.Later(w.rolls.lossesEnd, w.now.Add(wait+f.For))
 	w.after(wait, func() { w.rolls.inject(f) })
 }
 

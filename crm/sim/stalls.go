@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/internal/times"
 )
 
 // lateKinds are drawn from a random source of their own, so that the other faults of a seed stay the same.
@@ -65,7 +66,7 @@ func (w *world) watchStalls() {
 // aloneIsBlocked says whether a host has no streams with any other, while all else works and the others are a majority.
 func (w *world) aloneIsBlocked(h *host) bool {
 	return w.net.loss == 0 && w.net.slowest == usual && !slices.ContainsFunc(w.hosts, func(a *host) bool {
-		if a.daemon == nil || a.daemon.view.Voters() < 3 || later(a.frozen, a.disk.hang).After(w.now) || a.disk.slow > 0 ||
+		if a.daemon == nil || a.daemon.view.Voters() < 3 || times.Later(a.frozen, a.disk.hang).After(w.now) || a.disk.slow > 0 ||
 			w.now.Sub(a.daemon.began) < time.Second || // it was down between two checks
 			a.reverted && a.daemon.view.Waiting { // it has no vote until a majority of the others readmits it
 			return true

@@ -8,6 +8,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/decide"
 	"github.com/holdfast-ha/holdfast/crm/internal/sites/protocol"
 	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/internal/times"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -147,6 +148,6 @@ func (w *world) fencedForTicket(before *state.State, f *state.FenceBegin) bool {
 	if !w.opts.Tickets || w.opts.lossPolicy() != "fence" || t.granted && t.grantedAt <= f.Seen || !ran {
 		return false
 	}
-	t.fenced, h.blamed = true, later(h.blamed, w.now.Add(faultGrace))
+	t.fenced, h.blamed = true, times.Later(h.blamed, w.now.Add(faultGrace))
 	return true
 }

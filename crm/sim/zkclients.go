@@ -7,6 +7,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/crm/internal/store/zkserve"
 	"github.com/holdfast-ha/holdfast/crm/internal/store/zkwire"
+	"github.com/holdfast-ha/holdfast/internal/times"
 )
 
 const (
@@ -53,7 +54,7 @@ func useZooKeeper(p *process) {
 	c := &zkClient{process: p, hello: zkwire.Handshake{Timeout: int32(sessionTimeout.Milliseconds())}}
 	c.connect()
 	p.every(sessionTimeout/6, func() {
-		if l := c.link; l.broken || !p.w.now.Before(later(l.begun, l.last).Add(silenceLimit)) {
+		if l := c.link; l.broken || !p.w.now.Before(times.Later(l.begun, l.last).Add(silenceLimit)) {
 			c.connect()
 		}
 		for n := p.w.rng.IntN(4); c.link.connected && n >= 0; n-- {

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/fencing/sbd"
+	"github.com/holdfast-ha/holdfast/internal/times"
 )
 
 // Config is the configuration of a [Watch].
@@ -117,7 +118,7 @@ func (w *Watch) Step(now time.Time, e Event) []Effect {
 	case Looked:
 		w.look(e)
 	case Vouched:
-		w.vouched = latest(w.vouched, e.Asked)
+		w.vouched = times.Later(w.vouched, e.Asked)
 	case Leave:
 		w.leaving, w.told, w.idle = true, now, w.idle || e.Idle
 	case Tick:
@@ -150,7 +151,7 @@ func (w *Watch) look(e Looked) {
 		}
 	}
 	w.heard = e.Sight.Message
-	w.looked[e.Disk] = latest(w.looked[e.Disk], e.Began)
+	w.looked[e.Disk] = times.Later(w.looked[e.Disk], e.Began)
 	if e.Sight.Said == sbd.Unwatched {
 		w.left[e.Disk] = e.Began
 	} else {
@@ -160,7 +161,7 @@ func (w *Watch) look(e Looked) {
 
 // judge feeds on new evidence, while it is fresh.
 func (w *Watch) judge(now time.Time, e Event) {
-	evidence := latest(since(w.looked), w.vouched)
+	evidence := times.Later(since(w.looked), w.vouched)
 	fresh := now.Sub(evidence) <= w.cfg.Fresh
 	switch {
 	case w.leaving && (w.idle || !since(w.left).IsZero() || w.released()):
@@ -199,11 +200,4 @@ func since(looked []time.Time) time.Time {
 	}
 	newest := slices.SortedFunc(slices.Values(looked), func(a, b time.Time) int { return b.Compare(a) })
 	return newest[len(newest)-len(newest)/2-1]
-}
-
-func latest(a, b time.Time) time.Time {
-	if a.After(b) {
-		return a
-	}
-	return b
 }

@@ -8,6 +8,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"github.com/holdfast-ha/holdfast/agents"
+	"github.com/holdfast-ha/holdfast/internal/times"
 )
 
 // Instance is one node's part of a replicated database.
@@ -76,7 +77,7 @@ func (i Instance) Serves(ctx context.Context, yes bool) error { return i.Flag(ct
 // NoteHang ends a round of the watch. If that has used up all the time of ctx on the primary's node, the server
 // hangs, and the cluster learns that clients can not read there. A replica's round may wait for other reasons.
 func (i Instance) NoteHang(ctx context.Context) {
-	if end, limited := ctx.Deadline(); !limited || time.Now().Before(end) {
+	if !times.Expired(ctx) {
 		return
 	}
 	if primary, _ := i.Primary(); primary != i.Node {

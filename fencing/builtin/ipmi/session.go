@@ -8,6 +8,8 @@ import (
 	"net"
 	"syscall"
 	"time"
+
+	"github.com/holdfast-ha/holdfast/internal/times"
 )
 
 // resendAfter is how long an answer may take before the question is sent again.
@@ -36,9 +38,7 @@ func (l *link) exchange(ctx context.Context, until time.Time, next func() ([]byt
 			return broken(err)
 		}
 		again := time.Now().Add(resendAfter)
-		if again.After(until) {
-			again = until
-		}
+		again = times.Earlier(again, until)
 		if err := l.conn.SetReadDeadline(again); err != nil {
 			return err
 		}

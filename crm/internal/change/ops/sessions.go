@@ -13,6 +13,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/internal/node/backend"
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/internal/mapkeys"
+	"github.com/holdfast-ha/holdfast/internal/times"
 	"github.com/holdfast-ha/holdfast/membership/identity"
 )
 
@@ -71,7 +72,7 @@ func (r *Request) SignIn(req apitypes.LinkRequest) (*apitypes.SignIn, error) {
 	for _, origin := range r.StoppedLast(issuer.Origins()) {
 		out.Links = append(out.Links, origin+path)
 	}
-	out.OpenUntil = earlier(time.Now().Add(LinkLifetime).Truncate(time.Second), cred.Expires)
+	out.OpenUntil = times.Earlier(time.Now().Add(LinkLifetime).Truncate(time.Second), cred.Expires)
 	return out, err
 }
 
@@ -96,7 +97,7 @@ func (r *Request) Session(req apitypes.LinkRequest) (apitypes.Person, apitypes.C
 	lasts := cmp.Or(time.Duration(req.For)*time.Second, DefaultSession)
 	cred := apitypes.Credential{Who: cmp.Or(req.As, sessionOwner(p, maker)), Certificate: maker.Certificate, Expires: time.Now().Add(lasts).Truncate(time.Second)}
 	if maker.Certificate != "" {
-		cred.Expires = earlier(cred.Expires, maker.Expires)
+		cred.Expires = times.Earlier(cred.Expires, maker.Expires)
 	}
 	if req.As == "" {
 		p.Name += " (link)"
@@ -131,13 +132,6 @@ func (s *Service) groupsThatCount(groups []string) []string {
 // sessionOwner is the name under which a caller's sessions are ended.
 func sessionOwner(p apitypes.Person, c apitypes.Credential) string {
 	return cmp.Or(c.Who, p.User, p.Name)
-}
-
-func earlier(a, b time.Time) time.Time {
-	if b.Before(a) {
-		return b
-	}
-	return a
 }
 
 // SignOut ends sessions, and the links that lead to them.

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/holdfast-ha/holdfast/crm/internal/observe/history"
+	"github.com/holdfast-ha/holdfast/internal/times"
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
@@ -163,9 +164,7 @@ func (ep Episode) Spans() []Span {
 
 // span never ends before it starts, though its times may come from the clocks of two nodes.
 func span(name string, start, end time.Time, e history.Event, failed bool) Span {
-	if end.Before(start) {
-		start = end
-	}
+	start = times.Earlier(start, end)
 	return Span{Name: name, Start: start, End: end, Event: e, Failed: failed}
 }
 
