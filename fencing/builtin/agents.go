@@ -18,6 +18,7 @@ import (
 	"github.com/holdfast-ha/holdfast/fencing/builtin/reservation"
 	"github.com/holdfast-ha/holdfast/fencing/builtin/slots"
 	"github.com/holdfast-ha/holdfast/fencing/builtin/watchdogonly"
+	"github.com/holdfast-ha/holdfast/internal/times"
 )
 
 // Device is a fence device that needs no program.
@@ -113,7 +114,7 @@ func ask(ctx context.Context, d Device, req agent.Request) agent.Result {
 	case res.Err() == nil: // a reason for a success is how it is known
 	case ctx.Err() != nil:
 		res.Outcome, res.Reason = fencing.Stopped, prefix+"cancelled before it answered"
-	case limited.Err() != nil:
+	case times.Expired(limited):
 		res.Outcome, res.Reason = fencing.TimedOut, fmt.Sprintf("%sno answer within %v%s", prefix, req.Timeout, said)
 	default:
 		res.Reason = prefix + res.Reason

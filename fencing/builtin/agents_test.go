@@ -94,6 +94,22 @@ func TestDeadline(t *testing.T) {
 	})
 }
 
+// A connection times out by the clock, which can be before the context's timer has fired.
+func TestConnectionTimeoutIsNoAnswer(t *testing.T) {
+	silent := with(func(ctx context.Context, _ agent.Request) agent.Result {
+		end, _ := ctx.Deadline()
+		time.Sleep(time.Until(end))
+		return agent.Result{Outcome: fencing.Failure, Reason: "i/o timeout"}
+	})
+	synctest.Test(t, func(t *testing.T) {
+		for range 100 { // both timers fire at the same time, in random order
+			if got := silent.Run(t.Context(), agent.Request{Agent: "doll", Action: fencing.Off, Timeout: time.Second}); got.Outcome != fencing.TimedOut {
+				t.Fatalf("%+v", got)
+			}
+		}
+	})
+}
+
 func TestProgramsBesideDevices(t *testing.T) {
 	dir := t.TempDir()
 	script := "#!/bin/sh\ncase $(cat) in\n*action=metadata*) echo '<resource-agent name=\"p\"><actions><action name=\"off\"/></actions></resource-agent>';;\n*) echo 7,n7;;\nesac\n"

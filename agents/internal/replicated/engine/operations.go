@@ -13,6 +13,7 @@ import (
 	"github.com/holdfast-ha/holdfast/agents/internal/replicated"
 	"github.com/holdfast-ha/holdfast/internal/lists"
 	"github.com/holdfast-ha/holdfast/internal/sleep"
+	"github.com/holdfast-ha/holdfast/internal/times"
 )
 
 // takeoverTime is how long a crashed primary leaves the promotion to its replicas. They may all be banned.
@@ -228,7 +229,7 @@ func (i *instance) outlastScript(ctx, limited context.Context) (Conn, State, err
 	for errors.Is(err, ErrScript) && sleep.For(limited, 100*time.Millisecond) == nil {
 		c, own, err = i.local(limited)
 	}
-	if err == nil || limited.Err() == nil {
+	if err == nil || limited.Err() == nil && !times.Expired(limited) {
 		return c, own, err
 	}
 	ctx, cancel := context.WithTimeout(ctx, time.Second)
@@ -236,7 +237,9 @@ func (i *instance) outlastScript(ctx, limited context.Context) (Conn, State, err
 	if c, _, err = i.dial(ctx, ""); err != nil {
 		return nil, own, err
 	}
-	if err = c.(Scripted).KillScript(ctx); err == nil {
+	if c.(Scripted).KillScript(ctx) != nil { // the script has written data, or has just ended
+		own, err = c.State(ctx)
+	} else {
 		i.Log.Warn("killed a script that has blocked the server for longer than response-timeout")
 		err = Await(ctx, c, func(s State) bool { own = s; return true })
 	}
