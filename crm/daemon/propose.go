@@ -78,8 +78,9 @@ func (d *Daemon) regained(ctx context.Context, resource, operation string) {
 }
 
 // proposeOnce proposes a command once, in this node's name. A refusal is an error.
+// The wait includes failure-timeout, because a leader can be silent for that long before it is replaced.
 func (d *Daemon) proposeOnce(ctx context.Context, cmd state.Command) error {
-	ctx, cancel := context.WithTimeout(ctx, proposalLimit)
+	ctx, cancel := context.WithTimeout(ctx, d.member.View().FailureTimeout+proposalLimit)
 	defer cancel()
 	cmd.By = d.name
 	out, err := d.Propose(ctx, cmd)

@@ -1,13 +1,42 @@
 package daemon
 
 import (
+	"bytes"
 	"strconv"
 	"testing"
 	"testing/synctest"
 	"time"
 
 	"github.com/holdfast-ha/holdfast/crm/state"
+	"github.com/holdfast-ha/holdfast/membership"
+	"github.com/holdfast-ha/holdfast/membership/core"
 )
+
+// overloadedMachine needs longer than proposalLimit for an entry that sets the attribute "late".
+type overloadedMachine struct{ *machine }
+
+func (m overloadedMachine) Apply(e core.Entry) any {
+	if bytes.Contains(e.Data, []byte(`"late"`)) {
+		time.Sleep(proposalLimit + time.Second)
+	}
+	return m.machine.Apply(e)
+}
+
+// A database's start fails if it cannot write an attribute, and that failure bans the database from the node.
+func TestAProposalOutlastsAPauseThatTheClusterTolerates(t *testing.T) {
+	t.Parallel()
+	place := newPlace(t, "n1")
+	if err := InitCluster(place, "test", time.Now()); err != nil {
+		t.Fatal(err)
+	}
+	d := openMember(t.Context(), t, place, func(cfg *membership.Config) {
+		cfg.FailureTimeout, cfg.App = time.Minute, overloadedMachine{cfg.App.(*machine)}
+	})
+	err := d.proposeOnce(t.Context(), state.Command{SetAttribute: &state.SetAttribute{Name: "late", Value: "yes"}})
+	if err != nil || d.State().Attributes["late"] != "yes" {
+		t.Errorf("the attributes are %v after the error %v", d.State().Attributes, err)
+	}
+}
 
 // One result is there, and the others come after a millisecond.
 func TestResultsWaitForEachOtherOnlyInALargeCluster(t *testing.T) {

@@ -94,7 +94,7 @@ func newPlace(t *testing.T, name string) Place {
 }
 
 // openMember returns when the member knows a leader and the log's format.
-func openMember(ctx context.Context, t *testing.T, p Place) *Daemon {
+func openMember(ctx context.Context, t *testing.T, p Place, adjustments ...func(*membership.Config)) *Daemon {
 	t.Helper()
 	id, err := identity.Load(p.StateDir)
 	if err != nil {
@@ -106,6 +106,9 @@ func openMember(ctx context.Context, t *testing.T, p Place) *Daemon {
 	member, err := d.startHeartbeats()
 	if err != nil {
 		t.Fatal(err)
+	}
+	for _, adjust := range adjustments {
+		adjust(&member)
 	}
 	if d.member, err = membership.Open(ctx, member); err != nil {
 		t.Fatal(err)
