@@ -60,15 +60,16 @@ func TestDatabases(t *testing.T) {
 				l.must("exec client sh -c", fmt.Sprintf(`export ip=10.77.0.10%d id
 					for id in $(seq 100000); do timeout 10 sh -c "$0" && echo $id >>%s || sleep 1; done >/dev/null 2>&1 &`, n, db.resource), db.insert)
 			}
-			l.checkRows(databases)
-			for left := slices.Clone(databases); len(left) > 0; l.checkRows(databases) {
+			checkRows := func(sub testLab) { sub.checkRows(databases) }
+			l.step("no fault", checkRows)
+			for left := slices.Clone(databases); len(left) > 0; l.step("power cut of a primary", checkRows) {
 				victim := l.primary(left[0])
 				left = slices.DeleteFunc(left, func(db database) bool { return l.primary(db) == victim })
 				l.must("kill", victim)
 			}
 			l.must("kill n1 n2")
 			l.must("boot")
-			l.checkRows(databases)
+			l.step("power cut of all nodes", checkRows)
 		})
 	}
 }

@@ -81,7 +81,7 @@ func (l testLab) logDiagnostics() {
 		text, _ := os.ReadFile(path)
 		l.Logf("%s:\n%s", path, text[max(0, len(text)-2000):])
 		if host, ok := strings.CutSuffix(filepath.Base(path), ".console"); ok {
-			out, _ := l.try("exec "+host+" timeout 60 sh -c", "crm status; journalctl -n 80; dmesg | tail -30")
+			out, _ := l.try("exec "+host+" timeout 60 sh -c", "crm status; journalctl -n 80; dmesg | tail -30; journalctl -b -1 -n 40")
 			l.Log(out)
 		}
 	}
