@@ -37,8 +37,7 @@ func (l *link) exchange(ctx context.Context, until time.Time, next func() ([]byt
 		if _, err := l.conn.Write(packet); err != nil {
 			return broken(err)
 		}
-		again := time.Now().Add(resendAfter)
-		again = times.Earlier(again, until)
+		again := times.Earlier(time.Now().Add(resendAfter), until)
 		if err := l.conn.SetReadDeadline(again); err != nil {
 			return err
 		}
