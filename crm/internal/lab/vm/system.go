@@ -86,8 +86,8 @@ func systemFiles(accel string) []hosts.File {
 		dropIn("systemd-udevd", withoutFilters),
 		dropIn("systemd-udev-trigger", "[Service]\nExecStart=\nExecStart=udevadm trigger --action=add --subsystem-match=block\n"),
 	}
-	if accel == TCG { // an emulated CPU starts the daemon slowly
-		files = append(files, dropIn("holdfast", "[Service]\nTimeoutStartSec=200s\n"))
+	if accel == TCG { // on a slow CPU, the daemon's usual priority would starve all other processes
+		files = append(files, dropIn("holdfast", "[Service]\nNice=0\nTimeoutStartSec=200s\n"))
 	}
 	mask := func(prefix, names, suffix string) {
 		for name := range strings.FieldsSeq(names) {
