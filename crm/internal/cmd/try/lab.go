@@ -53,12 +53,7 @@ are numbered from 0, as in 'crm cluster links': eth0, eth1 and so on.`,
 		Example: "  crm lab status\n  crm -o json lab status",
 		Args:    console.NoArguments,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			c, err := lab.NewClient(*name)
-			if err != nil {
-				return err
-			}
-			defer c.Close()
-			s, err := c.Status(cmd.Context())
+			s, err := askLab(cmd.Context(), *name, (*lab.Client).Status)
 			if err != nil {
 				return err
 			}
@@ -155,14 +150,19 @@ func completeLabHosts(name *string, more ...string) console.Completer {
 	}
 }
 
-// labHost finds a host of a lab.
-func labHost(ctx context.Context, name, host string) (*lab.Host, error) {
+// askLab sends one request to the named lab.
+func askLab[T any](ctx context.Context, name string, request func(*lab.Client, context.Context) (*T, error)) (*T, error) {
 	c, err := lab.NewClient(name)
 	if err != nil {
 		return nil, err
 	}
 	defer c.Close()
-	return c.Host(ctx, host)
+	return request(c, ctx)
+}
+
+// labHost finds a host of a lab.
+func labHost(ctx context.Context, name, host string) (*lab.Host, error) {
+	return askLab(ctx, name, func(c *lab.Client, ctx context.Context) (*lab.Host, error) { return c.Host(ctx, host) })
 }
 
 func newLabExec(app *console.App, name *string) *cobra.Command {

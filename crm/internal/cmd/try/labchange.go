@@ -16,12 +16,7 @@ import (
 
 // changeLab does something to hosts of a lab, and says what is so then.
 func changeLab(ctx context.Context, a *console.App, name string, change lab.Change) error {
-	c, err := lab.NewClient(name)
-	if err != nil {
-		return err
-	}
-	defer c.Close()
-	s, err := c.Change(ctx, change)
+	s, err := askLab(ctx, name, func(c *lab.Client, ctx context.Context) (*lab.Status, error) { return c.Change(ctx, change) })
 	if err != nil {
 		return err
 	}

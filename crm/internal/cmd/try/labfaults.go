@@ -148,12 +148,7 @@ func completeFromVMs(app *console.App, name *string, words func(*vm.Status) []st
 // completeFromLab offers words from the status of the lab.
 func completeFromLab(app *console.App, name *string, words func(*lab.Status) []string) console.Completer {
 	return app.Offer(func(ctx context.Context, _ *console.App, _ []string) []string {
-		c, err := lab.NewClient(*name)
-		if err != nil {
-			return nil
-		}
-		defer c.Close()
-		s, err := c.Machines(ctx)
+		s, err := askLab(ctx, *name, (*lab.Client).Machines)
 		if err != nil {
 			return nil
 		}

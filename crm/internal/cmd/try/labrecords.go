@@ -55,12 +55,7 @@ next writer starts and reads the file.`,
 		Example: "  crm lab records\n  crm -o json lab records",
 		Args:    console.NoArguments,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			c, err := lab.NewClient(*name)
-			if err != nil {
-				return err
-			}
-			defer c.Close()
-			report, err := c.Records(cmd.Context())
+			report, err := askLab(cmd.Context(), *name, (*lab.Client).Records)
 			if err != nil {
 				return err
 			}
