@@ -30,7 +30,7 @@ import (
 // shows it, and the controller probes here before it starts the resource anywhere.
 
 const (
-	strayEvery = 5 * time.Second
+	strayEvery = fault.ScanInterval
 	strayBatch = 25 // how many resources are asked for at a time
 )
 

@@ -6,6 +6,7 @@ package fault
 
 import (
 	"slices"
+	"time"
 
 	"github.com/holdfast-ha/holdfast/crm/internal/finding"
 	"github.com/holdfast-ha/holdfast/internal/lists"
@@ -18,6 +19,9 @@ type Fault struct {
 	Object   string       `json:"object,omitempty"`   // see the code
 	Text     string       `json:"text,omitempty"`
 }
+
+// ScanInterval is the time between a node's scans for [Stray] and [MountedAside].
+const ScanInterval = 5 * time.Second
 
 // Faults about a resource.
 const (

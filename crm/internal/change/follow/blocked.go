@@ -28,6 +28,11 @@ func (f *Follower) held(s *state.State, d *decide.Decision) []policy.Blocked {
 	return out
 }
 
+// anyDiskBusy reports whether a node has found a resource's disk in use outside the cluster.
+func anyDiskBusy(s *state.State) bool {
+	return slices.ContainsFunc(mapkeys.Sorted(s.Nodes), func(node string) bool { return len(s.Nodes[node].MountedAside()) > 0 })
+}
+
 // keepsFromEmptying says whether something cannot stop on the node that the change has put into standby.
 func (f *Follower) keepsFromEmptying(d *decide.Decision, b policy.Blocked) bool {
 	return f.isAbout(b.Node) && (b.Task == policy.TaskStop || b.Task == policy.TaskDemote) &&

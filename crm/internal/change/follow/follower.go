@@ -1,6 +1,7 @@
 package follow
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"maps"
@@ -10,6 +11,7 @@ import (
 
 	"github.com/holdfast-ha/holdfast/crm/internal/apitypes"
 	"github.com/holdfast-ha/holdfast/crm/internal/decide"
+	"github.com/holdfast-ha/holdfast/crm/internal/fault"
 	"github.com/holdfast-ha/holdfast/crm/internal/lookup"
 	"github.com/holdfast-ha/holdfast/crm/internal/node/backend"
 	"github.com/holdfast-ha/holdfast/crm/internal/observe/health"
@@ -20,12 +22,16 @@ import (
 	"github.com/holdfast-ha/holdfast/policy"
 )
 
-// Run tells what happens until the follower is satisfied or ctx ends.
+// rescanLimit is the time in which a node scans its disks again and publishes the result.
+const rescanLimit = fault.ScanInterval + 2*time.Second
+
+// Run tells what happens until the follower is satisfied or ctx ends. A program such as fsck may have released
+// a disk since the last scan, so a change counts as blocked only after the next scan.
 func (f *Follower) Run(ctx context.Context, b backend.Backend, ended <-chan struct{}, tell func(apitypes.Event) error) {
 	settle := time.NewTicker(time.Second)
 	defer settle.Stop()
 	pace := pace{cost: perResource * time.Duration(len(b.State().Config.Policy.Resources))}
-	for {
+	for rescanned := time.Now().Add(rescanLimit); ; {
 		pace.look()
 		changed := b.Changed()
 		now := time.Now()
@@ -46,8 +52,11 @@ func (f *Follower) Run(ctx context.Context, b backend.Backend, ended <-chan stru
 		}
 		events := f.Look(st, decide, b.Cluster().Quorum, now)
 		took := time.Since(now)
+		var blocked *apitypes.Final
 		for _, e := range events {
-			if tell(e) != nil || e.Final != nil {
+			if e.Final != nil && e.Final.Result == apitypes.HeldBack && now.Before(rescanned) && anyDiskBusy(st) {
+				blocked = e.Final
+			} else if tell(e) != nil || e.Final != nil {
 				return
 			}
 		}
@@ -58,8 +67,7 @@ func (f *Follower) Run(ctx context.Context, b backend.Backend, ended <-chan stru
 		case <-ended:
 			return
 		case <-ctx.Done():
-			final := f.final(apitypes.StillWorking, st, nil)
-			_ = tell(apitypes.Event{At: time.Now().UTC(), Final: final}) // the client may be gone
+			_ = tell(apitypes.Event{At: time.Now().UTC(), Final: cmp.Or(blocked, f.final(apitypes.StillWorking, st, nil))}) // the client may be gone
 			return
 		}
 	}
@@ -110,10 +118,8 @@ func (f *Follower) Look(s *state.State, decide func() *decide.Decision, quorum b
 		return nil // this node has not applied the change yet
 	}
 	if f.parts == nil {
-		f.parts = maps.Clone(f.before.brought)
-		if f.parts == nil {
-			f.parts = map[string]bool{}
-		}
+		f.parts = map[string]bool{}
+		maps.Copy(f.parts, f.before.brought)
 		maps.Copy(f.parts, state.Descendants(state.FindResource(s.Config.Policy, f.object)))
 		f.addTicketParts(s)
 	}
