@@ -17,6 +17,7 @@ import (
 	"github.com/holdfast-ha/holdfast/crm/state"
 	"github.com/holdfast-ha/holdfast/fencing"
 	"github.com/holdfast-ha/holdfast/internal/sleep"
+	"github.com/holdfast-ha/holdfast/membership"
 	"github.com/holdfast-ha/holdfast/membership/core"
 )
 
@@ -239,14 +240,15 @@ func (d *Daemon) takeOver(ctx context.Context, r fencing.Receipt, cmd state.Comm
 	if err != nil {
 		return err
 	}
-	out, err := d.member.TakeOver(ctx, r.Target, r.Boot, data, force)
-	if err != nil {
-		return err
-	}
-	if answer, ok := out.Value.(state.Outcome); ok && answer.Refused != nil {
+	return refusalOf(d.member.TakeOver(ctx, r.Target, r.Boot, data, force))
+}
+
+// refusalOf returns the error of a proposal, or the state machine's refusal of its command.
+func refusalOf(out membership.Outcome, err error) error {
+	if answer, _ := out.Value.(state.Outcome); err == nil && answer.Refused != nil {
 		return answer.Refused
 	}
-	return nil
+	return err
 }
 
 // Prospect describes the state from which this node would continue after [Daemon.Recover].
@@ -271,12 +273,5 @@ func (d *Daemon) Recover(ctx context.Context, off []string, cmd state.Command) e
 	if err != nil {
 		return err
 	}
-	out, err := d.member.Recover(ctx, off, data)
-	if err != nil {
-		return err
-	}
-	if answer, ok := out.Value.(state.Outcome); ok && answer.Refused != nil {
-		return answer.Refused
-	}
-	return nil
+	return refusalOf(d.member.Recover(ctx, off, data))
 }

@@ -66,11 +66,7 @@ func (w *world) checkJobOrders(d *daemon, before, after *state.State, c *state.C
 // notePlan records the runs that the plan of a change names.
 func (w *world) notePlan(d *daemon, from, to *state.State) {
 	world := preview.World{Cluster: clusterOf(d.node.View()), Now: d.clock().Add(d.node.View().ClockOffset(d.clock()))}
-	var p *preview.Preview
-	before, err := world.Decide(from)
-	if err == nil {
-		p, err = world.Compare(from, before, to)
-	}
+	p, err := planOf(world, from, to)
 	if err != nil {
 		w.violate("I41", "cannot compute a plan for the change: %v", err)
 		return

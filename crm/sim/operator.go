@@ -83,11 +83,8 @@ func (r *request) allowed() bool {
 	}
 	p := &preview.Preview{World: world, From: from, To: to}
 	if r.intent.Verb.In(guard.Placing) {
-		before, err := world.Decide(from)
-		if err == nil {
-			p, err = world.Compare(from, before, to)
-		}
-		if err != nil {
+		var err error
+		if p, err = planOf(world, from, to); err != nil {
 			r.w.violate("I50", "cannot compute a plan for a command: %v", err)
 			return false
 		}
@@ -175,4 +172,13 @@ func (d *daemon) followShutdown() {
 		h.endCommands()
 		d.propose(state.Command{By: h.name, SetShutdown: &state.SetShutdown{Ready: h.name, Incarnation: d.inc}}, 0, func(reply) {})
 	}
+}
+
+// planOf previews the change from one state to another.
+func planOf(world preview.World, from, to *state.State) (*preview.Preview, error) {
+	before, err := world.Decide(from)
+	if err != nil {
+		return nil, err
+	}
+	return world.Compare(from, before, to)
 }

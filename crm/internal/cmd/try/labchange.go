@@ -54,7 +54,7 @@ func linesOr(lines []string, none string) string {
 }
 
 func newLabKill(app *console.App, name *string) *cobra.Command {
-	return &cobra.Command{
+	return onHosts(app, name, &lab.Change{Verb: lab.Kill}, &cobra.Command{
 		Use:   "kill HOST…",
 		Short: "Cut the power of hosts",
 		Long: `Cut the power of hosts: all their processes die immediately, as in a crash. The disk
@@ -62,13 +62,8 @@ is kept; a virtual machine loses the data that it has not synced.
 For a shutdown: crm lab exec HOST -- systemctl poweroff
 
 The name of a site stands for all its nodes. They stay off until 'crm lab boot'.`,
-		Example:           "  crm lab kill n2",
-		Args:              console.Takes(1, -1, "hosts"),
-		ValidArgsFunction: completeLabHosts(name),
-		RunE: func(cmd *cobra.Command, args []string) error {
-			return changeLab(cmd.Context(), app, *name, lab.Change{Verb: lab.Kill, Hosts: args})
-		},
-	}
+		Example: "  crm lab kill n2",
+	})
 }
 
 func newLabBoot(app *console.App, name *string) *cobra.Command {
@@ -86,7 +81,7 @@ func newLabBoot(app *console.App, name *string) *cobra.Command {
 
 func newLabCut(app *console.App, name *string) *cobra.Command {
 	change := lab.Change{Verb: lab.Cut}
-	cmd := &cobra.Command{
+	cmd := onHosts(app, name, &change, &cobra.Command{
 		Use:   "cut HOST…",
 		Short: "Drop all network traffic to and from hosts",
 		Long: `Drop all network traffic to and from hosts. Their interfaces stay up, as when an
@@ -97,13 +92,7 @@ A site is cut off from the other sites. Its nodes still reach each other and the
   crm lab cut n2 --from n3 --link 1
   crm lab cut n1 --loss 20
   crm lab cut n1 client --from n2,n3`,
-		Args:              console.Takes(1, -1, "hosts"),
-		ValidArgsFunction: completeLabHosts(name, hosts.Client),
-		RunE: func(cmd *cobra.Command, args []string) error {
-			change.Hosts = args
-			return changeLab(cmd.Context(), app, *name, change)
-		},
-	}
+	})
 	wireFlags(cmd, &change, name)
 	cmd.Flags().IntVar(&change.Loss, "loss", 100, "drop this percentage of packets at random")
 	cmd.Flags().BoolVar(&change.OneWay, "one-way", false, "drop only outgoing traffic")
@@ -112,26 +101,23 @@ A site is cut off from the other sites. Its nodes still reach each other and the
 
 func newLabHeal(app *console.App, name *string) *cobra.Command {
 	change := lab.Change{Verb: lab.Heal}
-	cmd := &cobra.Command{
-		Use:               "heal [HOST…]",
-		Short:             "Restore network links that were cut",
-		Long:              "Restore network links that were cut: all of them, or only those between the specified hosts.",
-		Example:           "  crm lab heal\n  crm lab heal n2 --from n3",
-		ValidArgsFunction: completeLabHosts(name, hosts.Client),
-		RunE: func(cmd *cobra.Command, args []string) error {
-			change.Hosts = args
-			return changeLab(cmd.Context(), app, *name, change)
-		},
-	}
+	cmd := onHosts(app, name, &change, &cobra.Command{
+		Use:     "heal [HOST…]",
+		Short:   "Restore network links that were cut",
+		Long:    "Restore network links that were cut: all of them, or only those between the specified hosts.",
+		Example: "  crm lab heal\n  crm lab heal n2 --from n3",
+	})
+	cmd.Args = nil // the hosts are optional
 	wireFlags(cmd, &change, name)
 	return cmd
 }
 
 func wireFlags(cmd *cobra.Command, change *lab.Change, name *string) {
+	cmd.ValidArgsFunction = completeLabHosts(name, hosts.Client)
 	cmd.Flags().StringSliceVar(&change.From, "from", nil, "only traffic to and from these hosts")
 	cmd.Flags().IntSliceVar(&change.Links, "link", nil, "only on this link, numbered from 0")
 	// A flag without completion is no reason to fail.
-	_ = cmd.RegisterFlagCompletionFunc("from", completeLabHosts(name, hosts.Client))
+	_ = cmd.RegisterFlagCompletionFunc("from", cmd.ValidArgsFunction)
 }
 
 func newLabFencing(app *console.App, name *string) *cobra.Command {
