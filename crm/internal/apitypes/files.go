@@ -34,6 +34,8 @@ type Copy struct {
 	// one of behind, changed, own and missing.
 	State string `json:"state"`
 	Why   string `json:"why,omitempty"`
+	// Unfinished means that the node is still updating its files, so the fault is provisional.
+	Unfinished bool `json:"unfinished,omitempty"`
 }
 
 // The states of a copy that are no code.
@@ -91,6 +93,7 @@ type DeliveryAnswer struct {
 	Secrets    map[string]string `json:"secrets,omitempty"` // the state of each
 	Difference string            `json:"difference,omitempty"`
 	Value      []byte            `json:"value,omitempty"`
+	Unfinished bool              `json:"unfinished,omitempty"` // the node is still updating its files
 }
 
 // Faulty reports whether a node that answers has something else than it should.
@@ -104,7 +107,9 @@ func FoldCopies(all []Copy) (lines []string) {
 	nodes := map[string][]string{}
 	for _, c := range all {
 		text := strings.TrimSuffix(c.State+": "+c.Why, ": ")
-		if word, ok := words[finding.Code(c.State)]; ok {
+		if c.Unfinished && c.State == string(fault.ThenFailed) {
+			text = "in place, but its 'then' command is still running"
+		} else if word, ok := words[finding.Code(c.State)]; ok {
 			text = word + c.Why
 		}
 		if nodes[text] = append(nodes[text], c.Node); len(nodes[text]) == 1 {

@@ -47,7 +47,7 @@ func (d Delivered) CopyOf(path string) apitypes.Copy {
 	}
 	for _, f := range d.Faults {
 		if f.Object == path {
-			return apitypes.Copy{Node: d.Node, State: string(f.Code), Why: f.Text}
+			return apitypes.Copy{Node: d.Node, State: string(f.Code), Why: f.Text, Unfinished: d.Unfinished}
 		}
 	}
 	return apitypes.Copy{Node: d.Node, State: apitypes.CopyOK}

@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/spf13/cobra"
 
@@ -41,12 +42,23 @@ func attach(doc config.Document, origin string) (config.Document, error) {
 	})
 }
 
+// filesLimit ends the wait for a node whose disk hangs. It is twice the limit of a "then" command.
+const filesLimit = 10 * time.Minute
+
 // tellFiles waits until the nodes have the files that a commit has changed, and fails if one has not.
 func tellFiles(ctx context.Context, a *console.App, plan *api.Plan, version int64) (failed error) {
 	if a.NoWait || !slices.ContainsFunc(plan.Changes, func(c config.Change) bool { return c.Kind == "file" && c.Sign != config.Removed }) {
 		return nil
 	}
+	unfinished := func(f apitypes.File) bool {
+		return f.Version == version && slices.ContainsFunc(f.Nodes, func(c apitypes.Copy) bool { return c.Unfinished })
+	}
+	deadline := time.Now().Add(cmp.Or(time.Duration(a.Wait), filesLimit))
 	all, err := a.API().Files(ctx)
+	for slices.ContainsFunc(all, unfinished) && time.Now().Before(deadline) {
+		a.Note("  waiting for the nodes to finish updating their files")
+		all, err = a.API().Files(ctx) // a busy node answers when it has finished, or after 15 s
+	}
 	for _, f := range all {
 		if f.Version != version {
 			continue

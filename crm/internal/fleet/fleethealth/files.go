@@ -12,7 +12,7 @@ import (
 var deliveryTexts = map[finding.Code]string{
 	fault.FileNotPlaced:    "%s: %s is not in place: %s",
 	fault.FileChanged:      "%s: %s was %s; see 'crm file diff %[2]s'",
-	fault.ThenFailed:       "%s: the 'then' command of %s has failed: %s",
+	fault.ThenFailed:       "%s: the 'then' command of %s has not succeeded: %s",
 	fault.SecretNotCarried: "%s: the secret %s is out of date: %s",
 }
 

@@ -30,7 +30,7 @@ const (
 // look asks for a pass now.
 type look struct {
 	repair string
-	answer chan fault.List // one value
+	answer chan apitypes.DeliveryAnswer // one value
 }
 
 // Files keeps this node's managed files and secrets up to date.
@@ -118,7 +118,7 @@ func (s *Files) Run(ctx context.Context) {
 			report = time.After(time.Second)
 		}
 		for _, l := range served {
-			l.answer <- slices.Concat(receipt.Faults, waitingFaults(st, receipt.Waiting))
+			l.answer <- apitypes.DeliveryAnswer{Faults: slices.Concat(receipt.Faults, waitingFaults(st, receipt.Waiting)), Unfinished: receipt.Unfinished}
 		}
 		served = nil
 	}
@@ -207,7 +207,7 @@ func (s *Files) answerDelivery(ctx context.Context, req apitypes.DeliveryRequest
 		a.Difference, a.Value, err = here.Compare(ctx, order.Files[i].Spec, order.Facts)
 	case apitypes.DeliveryLook:
 		if st.Deliveries.Index > 0 {
-			a.Faults, err = s.lookNow(ctx, req.Name)
+			err = s.lookNow(ctx, req.Name, a)
 		}
 		a.Secrets = here.Holdings(st.Deliveries.Secrets)
 	default:
@@ -216,15 +216,15 @@ func (s *Files) answerDelivery(ctx context.Context, req apitypes.DeliveryRequest
 	return err
 }
 
-func (s *Files) lookNow(ctx context.Context, repair string) (fault.List, error) {
-	l := look{repair, make(chan fault.List, 1)}
+func (s *Files) lookNow(ctx context.Context, repair string, a *apitypes.DeliveryAnswer) error {
+	l := look{repair, make(chan apitypes.DeliveryAnswer, 1)}
 	for ask := s.looks; ; ask = nil {
 		select {
 		case ask <- l:
-		case faults := <-l.answer:
-			return faults, nil
+		case *a = <-l.answer:
+			return nil
 		case <-ctx.Done():
-			return nil, ctx.Err()
+			return ctx.Err()
 		}
 	}
 }
