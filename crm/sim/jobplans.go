@@ -66,7 +66,7 @@ func (w *world) checkJobOrders(d *daemon, before, after *state.State, c *state.C
 // notePlan records the runs that the plan of a change names.
 func (w *world) notePlan(d *daemon, from, to *state.State) {
 	world := preview.World{Cluster: clusterOf(d.node.View()), Now: d.clock().Add(d.node.View().ClockOffset(d.clock()))}
-	p, err := planOf(world, from, to)
+	p, err := world.Between(from, to)
 	if err != nil {
 		w.violate("I41", "cannot compute a plan for the change: %v", err)
 		return

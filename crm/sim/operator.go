@@ -84,7 +84,7 @@ func (r *request) allowed() bool {
 	p := &preview.Preview{World: world, From: from, To: to}
 	if r.intent.Verb.In(guard.Placing) {
 		var err error
-		if p, err = planOf(world, from, to); err != nil {
+		if p, err = world.Between(from, to); err != nil {
 			r.w.violate("I50", "cannot compute a plan for a command: %v", err)
 			return false
 		}
@@ -172,13 +172,4 @@ func (d *daemon) followShutdown() {
 		h.endCommands()
 		d.propose(state.Command{By: h.name, SetShutdown: &state.SetShutdown{Ready: h.name, Incarnation: d.inc}}, 0, func(reply) {})
 	}
-}
-
-// planOf previews the change from one state to another.
-func planOf(world preview.World, from, to *state.State) (*preview.Preview, error) {
-	before, err := world.Decide(from)
-	if err != nil {
-		return nil, err
-	}
-	return world.Compare(from, before, to)
 }

@@ -84,7 +84,7 @@ func changesServices(c *state.Command) bool {
 // notePlannedStops records the stops that the plan of a command names.
 func (w *world) notePlannedStops(d *daemon, from, to *state.State, c *state.Command) {
 	t, world := &w.rollouts, preview.World{Cluster: clusterOf(w.truth.view), Now: d.clock().Add(d.node.View().ClockOffset(d.clock()))}
-	p, err := planOf(world, from, to)
+	p, err := world.Between(from, to)
 	if err != nil {
 		w.violate("I42", "cannot compute a plan for the change: %v", err)
 		return

@@ -91,6 +91,15 @@ func (w World) Compare(from *state.State, before *decide.Decision, to *state.Sta
 	return p, err
 }
 
+// Between is Compare for a caller that has no decision on from.
+func (w World) Between(from, to *state.State) (*Preview, error) {
+	before, err := w.Decide(from)
+	if err != nil {
+		return nil, err
+	}
+	return w.Compare(from, before, to)
+}
+
 // Instead previews another change of the same state.
 func (p *Preview) Instead(to *state.State) (*Preview, error) { return p.Compare(p.From, p.Before, to) }
 
@@ -176,16 +185,11 @@ func (p *Preview) WithoutMaintenance() *Preview {
 	if to == p.To {
 		return nil
 	}
-	from := withoutMaintenance(p.From, p.Now)
-	before, err := p.Decide(from)
+	later, err := p.Between(withoutMaintenance(p.From, p.Now), to)
 	if err != nil {
 		return nil
 	}
-	later, err := p.Compare(from, before, to)
-	if err != nil {
-		return nil
-	}
-	later.Running = before.Plan.Placement
+	later.Running = later.Before.Plan.Placement
 	return later
 }
 

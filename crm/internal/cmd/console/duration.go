@@ -132,6 +132,14 @@ func PeriodFlags(cmd *cobra.Command, since string) func() (nodelog.Period, error
 	}
 }
 
+// WithWaitLimit returns a context that ends after the time that --wait specifies, if there is one.
+func (a *App) WithWaitLimit(ctx context.Context) (context.Context, context.CancelFunc) {
+	if a.Wait <= 0 {
+		return context.WithCancel(ctx)
+	}
+	return context.WithTimeout(ctx, time.Duration(a.Wait))
+}
+
 // Meanwhile calls tell after each pause while a command waits. stop ends that, and returns after the last call.
 func Meanwhile(ctx context.Context, pause time.Duration, tell func(context.Context)) (stop func()) {
 	ctx, cancel := context.WithCancel(ctx)

@@ -59,12 +59,8 @@ func stopCluster(ctx context.Context, a *console.App) error {
 	if err := a.Confirm(clicodes.StopsCluster, "All services and the daemons of all nodes will stop. Continue?"); err != nil {
 		return err
 	}
-	wait := ctx
-	if a.Wait > 0 {
-		var cancel context.CancelFunc
-		wait, cancel = context.WithTimeout(ctx, time.Duration(a.Wait))
-		defer cancel()
-	}
+	wait, cancel := a.WithWaitLimit(ctx)
+	defer cancel()
 	stop := tellWaits(wait, a, stoppingText)
 	c, err := a.API().Shutdown(wait, req, false)
 	const goesOn = "the cluster is still stopping; see 'crm status', or cancel with 'crm cluster stop --cancel'"

@@ -35,11 +35,8 @@ func FollowRollouts(ctx context.Context, a *console.App, after uint64) error {
 	if a.NoWait {
 		return nil
 	}
-	if a.Wait > 0 {
-		var cancel context.CancelFunc
-		ctx, cancel = context.WithTimeout(ctx, time.Duration(a.Wait))
-		defer cancel()
-	}
+	ctx, cancel := a.WithWaitLimit(ctx)
+	defer cancel()
 	return WatchRollouts(ctx, a, after, func(*apitypes.RollStatus) {})
 }
 

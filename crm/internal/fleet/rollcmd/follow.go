@@ -110,11 +110,8 @@ func follow(ctx context.Context, app *console.App, r *apitypes.RollStatus) error
 	if app.NoWait || r.State == apitypes.RollScheduled {
 		return app.Show(r, func() string { return rollview.Headline(r) + "; see 'crm roll status'\n" })
 	}
-	if app.Wait > 0 {
-		var cancel context.CancelFunc
-		ctx, cancel = context.WithTimeout(ctx, time.Duration(app.Wait))
-		defer cancel()
-	}
+	ctx, cancel := app.WithWaitLimit(ctx)
+	defer cancel()
 	f := &follower{app, map[string]string{}}
 	for answered := time.Now(); ; {
 		if f.tell(r); r.State != apitypes.RollRunning {

@@ -104,11 +104,8 @@ func isKind(err error, kinds ...apitypes.Kind) bool {
 
 // await returns a run when it has ended. With tell it names each attempt, and why a run does not begin.
 func await(ctx context.Context, app *console.App, r *apitypes.Run, tell bool) (*apitypes.Run, error) {
-	if app.Wait > 0 {
-		var cancel context.CancelFunc
-		ctx, cancel = context.WithTimeout(ctx, time.Duration(app.Wait))
-		defer cancel()
-	}
+	ctx, cancel := app.WithWaitLimit(ctx)
+	defer cancel()
 	told, ended, began, explained := map[uint64]bool{}, map[uint64]bool{}, time.Now(), false
 	err := poll(ctx, func() (bool, error) {
 		now, err := app.API().Run(ctx, r.Job, r.ID)
