@@ -86,8 +86,8 @@ func systemFiles(accel string) []hosts.File {
 		dropIn("systemd-udevd", withoutFilters),
 		dropIn("systemd-udev-trigger", "[Service]\nExecStart=\nExecStart=udevadm trigger --action=add --subsystem-match=block\n"),
 	}
-	if accel == TCG { // on a slow CPU, the daemon's usual priority would starve all other processes
-		files = append(files, dropIn("holdfast", "[Service]\nNice=0\nTimeoutStartSec=200s\n"))
+	if accel == TCG { // on a slow CPU, the daemon starves other processes at Nice=-10, and is starved itself at 0
+		files = append(files, dropIn("holdfast", "[Service]\nNice=-5\nTimeoutStartSec=200s\n"))
 	}
 	mask := func(prefix, names, suffix string) {
 		for name := range strings.FieldsSeq(names) {
