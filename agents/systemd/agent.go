@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/hashicorp/go-hclog"
@@ -68,6 +69,8 @@ type Agent struct {
 	subs map[*subscription]struct{}
 	shut bool
 
+	reloadEnds atomic.Int64 // when the latest daemon-reload ended, or will have ended; in Unix nanoseconds
+
 	apart     Apart                 // under mu
 	triggered map[string]triggering // under mu; by the unit that has failed
 }
@@ -113,9 +116,15 @@ func (a *Agent) Owns(spec agents.Spec, params map[string]string) []agents.Posses
 	return []agents.Possession{p}
 }
 
-// Run carries one operation out.
+// Run carries one operation out. systemd answers nothing during a daemon-reload, so a monitor that times out
+// then says nothing about the unit, and is repeated.
 func (a *Agent) Run(ctx context.Context, req agents.Request) agents.Result {
-	return limited.Run(ctx, req, a.run)
+	for {
+		r := limited.Run(ctx, req, a.run)
+		if req.Action != agents.Monitor || r.Status != agents.TimedOut || r.Started.UnixNano() > a.reloadEnds.Load() {
+			return r
+		}
+	}
 }
 
 // Check reports a unit's name that can never be right.
@@ -141,6 +150,9 @@ func (a *Agent) run(ctx context.Context, req agents.Request) agents.Result {
 	}[req.Action]
 	if r, refused := outcome.Refusal(ctx, req, "a systemd unit", ok); refused {
 		return r
+	}
+	if probe := req.Action == agents.Monitor && req.Interval == 0; probe || req.Action == agents.ValidateAll {
+		defer a.keepLoaded(ctx, name)()
 	}
 	return op(ctx, name)
 }

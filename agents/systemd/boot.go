@@ -44,13 +44,11 @@ func (a *Agent) warnings(ctx context.Context, name string, managed map[string]bo
 	}
 	var load, file string
 	var triggers, wantedBy []string
-	err = a.do(ctx, func(l *link) error {
-		return l.getAll(ctx, u.path, []property{
-			{unitIface, "LoadState", &load},
-			{unitIface, "UnitFileState", &file},
-			{unitIface, "TriggeredBy", &triggers},
-			{unitIface, "WantedBy", &wantedBy},
-		})
+	err = a.getAll(ctx, u.path, []property{
+		{unitIface, "LoadState", &load},
+		{unitIface, "UnitFileState", &file},
+		{unitIface, "TriggeredBy", &triggers},
+		{unitIface, "WantedBy", &wantedBy},
 	})
 	if err != nil || load == "not-found" {
 		return nil, err
@@ -84,13 +82,9 @@ func (a *Agent) warnings(ctx context.Context, name string, managed map[string]bo
 // removes that link, and the unit starts at boot only if that service does.
 func (a *Agent) atBoot(ctx context.Context, name, file string, wantedBy []string) string {
 	if file == "enabled-runtime" && len(wantedBy) == 1 && suffixOf(wantedBy[0]) == ".service" {
-		_ = a.do(ctx, func(l *link) error { // in doubt it is enabled
-			path, err := l.load(ctx, wantedBy[0])
-			if err != nil {
-				return err
-			}
-			return l.getAll(ctx, path, []property{{unitIface, "UnitFileState", &file}})
-		})
+		if starter, _, err := a.find(ctx, wantedBy[0]); err == nil { // after an error, the unit counts as enabled
+			_ = a.getAll(ctx, starter.path, []property{{unitIface, "UnitFileState", &file}})
+		}
 		if file == "disabled" || file == "masked" {
 			return ""
 		}

@@ -219,7 +219,8 @@ func (l *link) greet(ctx context.Context) error {
 		return err
 	}
 	owner := "type='signal',sender='org.freedesktop.DBus',member='NameOwnerChanged',arg0='" + busName + "'"
-	if err := l.match(ctx, []string{owner}); err != nil {
+	reloading := "type='signal',sender='" + busName + "',interface='" + managerIface + "',member='Reloading'"
+	if err := l.match(ctx, []string{owner, reloading}); err != nil {
 		return err
 	}
 	_, err := l.call(ctx, managerPath, managerIface+".Subscribe")

@@ -12,10 +12,8 @@ import (
 // tangled says how a unit's own file ties it to our daemon, or "".
 func (a *Agent) tangled(ctx context.Context, u unit) string {
 	var after, requires, binds, part []string
-	err := a.do(ctx, func(l *link) error {
-		return l.getAll(ctx, u.path, []property{
-			{unitIface, "After", &after}, {unitIface, "Requires", &requires}, {unitIface, "BindsTo", &binds}, {unitIface, "PartOf", &part},
-		})
+	err := a.getAll(ctx, u.path, []property{
+		{unitIface, "After", &after}, {unitIface, "Requires", &requires}, {unitIface, "BindsTo", &binds}, {unitIface, "PartOf", &part},
 	})
 	if err != nil {
 		return "" // other checks say that systemd does not answer
@@ -40,13 +38,10 @@ func (a *Agent) tangled(ctx context.Context, u unit) string {
 // late are the units that are ordered after our daemon by their own files.
 func (a *Agent) late(ctx context.Context) []string {
 	var before []string
-	err := a.do(ctx, func(l *link) error {
-		own, err := l.load(ctx, a.cfg.OwnUnit)
-		if err != nil {
-			return err
-		}
-		return l.getAll(ctx, own, []property{{unitIface, "Before", &before}})
-	})
+	own, _, err := a.find(ctx, a.cfg.OwnUnit)
+	if err == nil {
+		err = a.getAll(ctx, own.path, []property{{unitIface, "Before", &before}})
+	}
 	if err != nil {
 		a.log.Debug("cannot list the units that are ordered after the daemon", "error", err)
 	}

@@ -30,6 +30,7 @@ func (a *Agent) PulledIn(ctx context.Context, spec agents.Spec, params map[strin
 	if problems != nil {
 		return nil
 	}
+	defer a.keepLoaded(ctx, name)()
 	u, _, err := a.find(ctx, name)
 	if err != nil {
 		return nil // its validation says that
@@ -45,13 +46,9 @@ func (a *Agent) Conflicts(ctx context.Context, spec agents.Spec, params map[stri
 		return nil
 	}
 	var own, theirs []string
-	_ = a.do(ctx, func(l *link) error { // its validation tells of an error
-		u, _, err := l.find(ctx, name)
-		if err != nil {
-			return err
-		}
-		return l.getAll(ctx, u.path, []property{{unitIface, "Conflicts", &own}, {unitIface, "ConflictedBy", &theirs}})
-	})
+	if u, _, err := a.find(ctx, name); err == nil { // the unit's validation reports errors
+		_ = a.getAll(ctx, u.path, []property{{unitIface, "Conflicts", &own}, {unitIface, "ConflictedBy", &theirs}})
+	}
 	return append(own, theirs...)
 }
 

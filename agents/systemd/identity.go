@@ -17,9 +17,7 @@ func (a *Agent) StandsFor(ctx context.Context, name string) (Identity, error) {
 	}
 	is := Identity{Unit: u.id}
 	if suffixOf(u.id) == ".mount" {
-		err = a.do(ctx, func(l *link) error {
-			return l.getAll(ctx, u.path, []property{{interfaces[".mount"], "What", &is.Device}, {interfaces[".mount"], "Type", &is.FSType}})
-		})
+		err = a.getAll(ctx, u.path, []property{{interfaces[".mount"], "What", &is.Device}, {interfaces[".mount"], "Type", &is.FSType}})
 	}
 	return is, err
 }

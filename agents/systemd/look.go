@@ -66,6 +66,19 @@ func (l *link) load(ctx context.Context, name string) (dbus.ObjectPath, error) {
 	return path, c.Store(&path)
 }
 
+// keepLoaded makes systemd keep a unit in memory until release is called. Otherwise systemd reads an inactive unit
+// and all its dependencies from disk again for each queried property. A failure only costs that time.
+func (a *Agent) keepLoaded(ctx context.Context, name string) (release func()) {
+	l, err := a.connect(ctx, handshake)
+	send := func(method string) {
+		if err == nil && l.bus { // systemd tracks references by the client's name on the bus
+			l.conn.Object(busName, managerPath).Go(managerIface+method, dbus.FlagNoAutoStart|dbus.FlagNoReplyExpected, nil, name)
+		}
+	}
+	send(".RefUnit")
+	return func() { send(".UnrefUnit") }
+}
+
 // sight is a unit's state from one short query of the manager. It is a snapshot, so it proves only what does not change
 // by itself: that nothing of the unit runs, and that no job is queued for it.
 type sight struct {
@@ -136,6 +149,11 @@ func (l *link) get(ctx context.Context, path dbus.ObjectPath, iface, name string
 type property struct {
 	iface, name string
 	into        any
+}
+
+// getAll reads properties, and reconnects if necessary.
+func (a *Agent) getAll(ctx context.Context, path dbus.ObjectPath, wanted []property) error {
+	return a.do(ctx, func(l *link) error { return l.getAll(ctx, path, wanted) })
 }
 
 // getAll reads several properties at the price of one round trip. What a unit

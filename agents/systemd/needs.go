@@ -49,9 +49,7 @@ func (a *Agent) account(ctx context.Context, u unit) agents.Result {
 	var name string
 	var dynamic bool
 	service := interfaces[".service"]
-	err := a.do(ctx, func(l *link) error {
-		return l.getAll(ctx, u.path, []property{{service, "User", &name}, {service, "DynamicUser", &dynamic}})
-	})
+	err := a.getAll(ctx, u.path, []property{{service, "User", &name}, {service, "DynamicUser", &dynamic}})
 	if err != nil || dynamic || strings.Trim(name, "0123456789") == "" || !unknownUser(name) {
 		return outcome.OK() // after an error, a start will tell
 	}

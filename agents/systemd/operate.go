@@ -201,9 +201,7 @@ func (a *Agent) reload(ctx context.Context, name string) agents.Result {
 		return lost(ctx, "reload of "+name, err)
 	}
 	can := false
-	err = a.do(ctx, func(l *link) error {
-		return l.getAll(ctx, u.path, []property{{unitIface, "CanReload", &can}})
-	})
+	err = a.getAll(ctx, u.path, []property{{unitIface, "CanReload", &can}})
 	if err != nil {
 		return lost(ctx, "reload of "+name, err)
 	}

@@ -86,9 +86,7 @@ func (a *Agent) isWrapper(ctx context.Context, u unit) (bool, error) {
 		return suffixOf(u.id) == ".target", nil
 	}
 	var commands [][]any
-	err := a.do(ctx, func(l *link) error {
-		return l.getAll(ctx, u.path, []property{{interfaces[".service"], "ExecStart", &commands}})
-	})
+	err := a.getAll(ctx, u.path, []property{{interfaces[".service"], "ExecStart", &commands}})
 	return len(commands) == 1 && path.Base(fmt.Sprint(commands[0][0])) == "true", err
 }
 

@@ -3,6 +3,8 @@ package systemd
 import (
 	"context"
 	"fmt"
+	"slices"
+	"time"
 
 	"github.com/godbus/dbus/v5"
 	"github.com/holdfast-ha/holdfast/internal/notify"
@@ -154,6 +156,12 @@ func (a *Agent) handle(l *link, s *dbus.Signal) {
 				sub.changed(s.Body)
 			}
 		}
+	case managerIface + ".Reloading": // true at the beginning, and false at the end
+		ends := time.Now()
+		if slices.Contains(s.Body, any(true)) {
+			ends = ends.Add(defaultUnitTimeout) // systemd's limit for its generators
+		}
+		a.reloadEnds.Store(ends.UnixNano())
 	case "org.freedesktop.DBus.NameOwnerChanged":
 		// systemd left the bus, or another instance of it came. Jobs may have
 		// ended unheard: start again with a fresh connection.

@@ -50,7 +50,7 @@ func (a *Agent) validate(ctx context.Context, name string, routine bool) agents.
 	if suffixOf(u.id) == ".service" {
 		wanted = append(wanted, stop.properties(interfaces[".service"])...)
 	}
-	err = a.do(ctx, func(l *link) error { return l.getAll(ctx, u.path, wanted) })
+	err = a.getAll(ctx, u.path, wanted)
 	if err != nil {
 		return lost(ctx, "check of "+name, err)
 	}
@@ -68,9 +68,7 @@ func (a *Agent) program(ctx context.Context, u unit) agents.Result {
 	var commands [][]any // the path, the arguments, and how each of them went last
 	var root, image string
 	service := interfaces[".service"]
-	err := a.do(ctx, func(l *link) error {
-		return l.getAll(ctx, u.path, []property{{service, "ExecStart", &commands}, {service, "RootDirectory", &root}, {service, "RootImage", &image}})
-	})
+	err := a.getAll(ctx, u.path, []property{{service, "ExecStart", &commands}, {service, "RootDirectory", &root}, {service, "RootImage", &image}})
 	if err != nil || root != "" || image != "" {
 		return outcome.OK() // a start will tell
 	}
@@ -98,9 +96,7 @@ func (a *Agent) program(ctx context.Context, u unit) agents.Result {
 // those in /etc count: others may be written for each start.
 func (a *Agent) environment(ctx context.Context, u unit) agents.Result {
 	var files [][]any // the path, and whether it is optional
-	err := a.do(ctx, func(l *link) error {
-		return l.getAll(ctx, u.path, []property{{interfaces[".service"], "EnvironmentFiles", &files}})
-	})
+	err := a.getAll(ctx, u.path, []property{{interfaces[".service"], "EnvironmentFiles", &files}})
 	if err != nil {
 		return outcome.OK() // a start will tell
 	}

@@ -92,7 +92,7 @@ func (s *settingsService) applyDropIns(ctx context.Context, st *state.State) {
 	}
 	s.hadUnits = len(units) > 0
 	s.systemd.SetApart(unitsApart(st.Config.Policy))
-	ctx, cancel := context.WithTimeout(ctx, 30*time.Second)
+	ctx, cancel := context.WithTimeout(ctx, 2*time.Minute) // a daemon-reload may take 90 s
 	defer cancel()
 	if err := s.systemd.Sync(ctx, units); err != nil {
 		s.Log.Warn("the managed units' drop-ins could not be written: systemd may restart a unit by itself", "error", err)
