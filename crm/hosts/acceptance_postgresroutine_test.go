@@ -36,8 +36,11 @@ func (c *cluster) sql(query string) string {
 func TestPostgresIsRestoredToATime(t *testing.T) {
 	alongside(t)
 	needFiles(t, map[string]string{"/usr/bin/pgbackrest": "pgbackrest"})
-	// The hosts share a kernel, so they can all mount one disk.
-	c, _ := postgresFromTemplate(t, "mkdir /backup; mount /dev/shared /backup; chown postgres /backup", "--var repository=/backup", "work_mem = 5MB")
+	c, _ := postgresFromTemplate(t, "install -d -o postgres /backup", "--var repository=/backup", "work_mem = 5MB")
+	// The hosts share a kernel, so they can all mount one disk. On Sundays, it must hold three full backups.
+	_, err := c.lab.NewDisk("backup", 64)
+	c.must(err)
+	c.scriptOnAll("mount /dev/backup /backup; chown postgres /backup")
 	c.script("n1", "crm job run db_stanza --wait; crm job run db_backup --wait")
 	add := func(id int) (after string) {
 		c.sql(fmt.Sprintf("INSERT INTO written VALUES (%d)", id))
