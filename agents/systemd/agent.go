@@ -116,15 +116,25 @@ func (a *Agent) Owns(spec agents.Spec, params map[string]string) []agents.Posses
 	return []agents.Possession{p}
 }
 
-// Run carries one operation out. systemd answers nothing during a daemon-reload, so a monitor that times out
-// then says nothing about the unit, and is repeated.
+// Run carries one operation out. systemd answers nothing during a daemon-reload, so a monitor that times out then is
+// repeated, for at most as long as systemd allows its generators. A unit that is stuck has failed regardless of reloads.
 func (a *Agent) Run(ctx context.Context, req agents.Request) agents.Result {
-	for {
+	for began := time.Now(); ; {
 		r := limited.Run(ctx, req, a.run)
-		if req.Action != agents.Monitor || r.Status != agents.TimedOut || r.Started.UnixNano() > a.reloadEnds.Load() {
+		duringReload := req.Action == agents.Monitor && r.Status == agents.TimedOut && r.Started.UnixNano() <= a.reloadEnds.Load()
+		if !duringReload || r.Started.Sub(began) > defaultUnitTimeout || a.stuck(ctx, req) {
 			return r
 		}
 	}
+}
+
+// stuck reports whether systemd answers that the unit is still starting or stopping.
+func (a *Agent) stuck(ctx context.Context, req agents.Request) bool {
+	ctx, cancel := context.WithTimeout(ctx, time.Second)
+	defer cancel()
+	name, _ := unitOf(req.Agent, req.Params)
+	_, now, err := a.find(ctx, name)
+	return err == nil && snapshot{Active: now.Active}.moving()
 }
 
 // Check reports a unit's name that can never be right.

@@ -231,6 +231,21 @@ func TestMonitorDuringARestartByHand(t *testing.T) {
 	expect(t, h.do(req, agents.Monitor, 5*time.Second), "ok")
 }
 
+// Reloads of systemd, however frequent, do not hide a unit that hangs in its start.
+func TestMonitorOfAStuckUnitDuringAReload(t *testing.T) {
+	h := newHost(t)
+	req := h.add(fake.Unit{Name: "web.service", StartHangs: true})
+	h.Queue("web.service", "start")
+	h.Await("web.service", "activating")
+	h.agent.BeginReload()
+	req.Action, req.Timeout = agents.Monitor, 200*time.Millisecond
+	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+	defer cancel()
+	if r := h.agent.Run(ctx, req); r.Status != agents.TimedOut {
+		t.Errorf("got %s, want a timeout", r)
+	}
+}
+
 // A unit that is ordered after our daemon, or stops with it, is refused: the cluster does the
 // opposite. One that is managed all the same gets no order that would contradict its own.
 func TestUnitsTiedToOurDaemon(t *testing.T) {
