@@ -50,12 +50,7 @@ func (m *model) readColocation(c *Colocation) {
 		m.missing(c.With, c.ID, c.Pos)
 		return
 	}
-	if c.ResourceInstance != "" && dep.isClone() {
-		dep = m.numbered(dep, c.ResourceInstance)
-	}
-	if c.WithInstance != "" && pri.isClone() {
-		pri = m.numbered(pri, c.WithInstance)
-	}
+	dep, pri = m.numbered(dep, c.ResourceInstance), m.numbered(pri, c.WithInstance)
 	depRole, ok1 := colocationRole(c.ResourceRole)
 	priRole, ok2 := colocationRole(c.WithRole)
 	if !ok1 || !ok2 || dep == nil || pri == nil {
@@ -71,13 +66,16 @@ func (m *model) readColocation(c *Colocation) {
 	}
 }
 
-// numbered finds an instance of a clone by number.
-func (m *model) numbered(clone *resource, number string) *resource {
+// numbered finds an instance of a clone by number. Without a number or a clone, the result is the resource itself.
+func (m *model) numbered(r *resource, number string) *resource {
+	if number == "" || !r.isClone() {
+		return r
+	}
 	v, ok := parseInt(number)
 	if !ok {
 		return nil
 	}
-	for _, c := range clone.children {
+	for _, c := range r.children {
 		if int64(c.instance) == v {
 			return c
 		}

@@ -231,12 +231,7 @@ func (m *model) readOrder(c *Order) {
 		m.missing(c.Then, c.ID, c.Pos)
 		return
 	}
-	if c.FirstInstance != "" && first.isClone() {
-		first = m.numbered(first, c.FirstInstance)
-	}
-	if c.ThenInstance != "" && then.isClone() {
-		then = m.numbered(then, c.ThenInstance)
-	}
+	first, then = m.numbered(first, c.FirstInstance), m.numbered(then, c.ThenInstance)
 	if first == nil || then == nil {
 		return
 	}

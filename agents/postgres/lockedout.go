@@ -29,9 +29,8 @@ const tooManyConnections = "53300"
 // loginRefusal is the server's answer if it has refused a login by its rules or limits, and otherwise
 // nil. Other answers, such as that it cannot read its files, are failures.
 func loginRefusal(err error) *pgconn.PgError {
-	var e *pgconn.PgError
 	// Authorization, password, no such database, no right to connect, database closed to connections.
-	if errors.As(err, &e) && slices.Contains([]string{tooManyConnections, "28000", "28P01", "3D000", "42501", "55000"}, e.Code) {
+	if e, ok := errors.AsType[*pgconn.PgError](err); ok && slices.Contains([]string{tooManyConnections, "28000", "28P01", "3D000", "42501", "55000"}, e.Code) {
 		return e
 	}
 	return nil

@@ -125,10 +125,9 @@ func (missing) Error() string { return "Error performing operation: No such devi
 
 // code is Pacemaker's exit code for an error.
 func code(err error) int {
-	var u usage
 	var e *api.Error
 	switch {
-	case errors.As(err, &u):
+	case errors.As(err, new(usage)):
 		return 64
 	case errors.Is(err, missing{}):
 		return 105
