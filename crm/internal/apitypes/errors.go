@@ -92,7 +92,6 @@ func AsError(err error) *Error {
 	var known *Error
 	var refused *state.Refusal
 	var tooLarge *http.MaxBytesError
-	var syntax *json.SyntaxError
 	switch {
 	case errors.As(err, &known):
 		return known
@@ -100,7 +99,7 @@ func AsError(err error) *Error {
 		return FromRefusal(refused)
 	case errors.As(err, &tooLarge):
 		return Errorf(BadRequest, "the request is larger than %d bytes", tooLarge.Limit)
-	case errors.As(err, &syntax):
+	case errors.As(err, new(*json.SyntaxError)):
 		return Errorf(BadRequest, "the request is not valid JSON: %v", err)
 	case errors.Is(err, core.ErrNoQuorum):
 		return Errorf(NoQuorum, "%v", err)

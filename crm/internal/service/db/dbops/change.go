@@ -103,7 +103,8 @@ func carryRebuild(r *ops.Request, ch ops.Change, node string) (answer *apitypes.
 			awaitReprobe(r, ctx, cmd.Restart.Resource, node)
 			r.Wait(ctx, answer.Index, cmd.Restart.Resource, func(apitypes.Event) error { return nil })
 			if n := r.Backend.State().Nodes[node]; n == nil || n.Attributes[cmd.Restart.Resource+datagate.RebuildSuffix] == "" {
-				break // a start has carried out the request
+				// A start has carried out the request. The probe before that start may have failed because of the old data.
+				cmd = state.Command{By: r.By, Cleanup: &state.Cleanup{Resource: cmd.Restart.Resource, Node: node}}
 			}
 		}
 		if answer, err = r.Propose(ctx, cmd, nil, ch.Object, ch.Text); err != nil {
