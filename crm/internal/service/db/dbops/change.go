@@ -93,8 +93,9 @@ func rebuild(r *ops.Request, st *state.State, s surveyed, req apitypes.DatabaseR
 }
 
 // carryRebuild proposes the request and the cleanup, and the restart only when their operations have ended. The result
-// of a probe, or of a start that began before the request, would erase the restart. The work continues if the client
-// goes away, because the request would otherwise stay until some later start.
+// of a probe, or of a start that began before the request, would erase the restart. If a start has already carried out
+// the request, a second cleanup replaces the restart, because the probe may have failed on the old data. The work
+// continues if the client goes away, because the request would otherwise stay until some later start.
 func carryRebuild(r *ops.Request, ch ops.Change, node string) (answer *apitypes.Change, err error) {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(r.Ctx), ops.StopLimit)
 	defer cancel()
@@ -103,8 +104,7 @@ func carryRebuild(r *ops.Request, ch ops.Change, node string) (answer *apitypes.
 			awaitReprobe(r, ctx, cmd.Restart.Resource, node)
 			r.Wait(ctx, answer.Index, cmd.Restart.Resource, func(apitypes.Event) error { return nil })
 			if n := r.Backend.State().Nodes[node]; n == nil || n.Attributes[cmd.Restart.Resource+datagate.RebuildSuffix] == "" {
-				// A start has carried out the request. The probe before that start may have failed because of the old data.
-				cmd = state.Command{By: r.By, Cleanup: &state.Cleanup{Resource: cmd.Restart.Resource, Node: node}}
+				cmd = state.Command{By: r.By, Cleanup: &state.Cleanup{Resource: cmd.Restart.Resource, Node: node, Look: true}}
 			}
 		}
 		if answer, err = r.Propose(ctx, cmd, nil, ch.Object, ch.Text); err != nil {
