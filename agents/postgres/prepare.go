@@ -322,21 +322,18 @@ func (a *Agent) fill(ctx context.Context, op operation, j *job, rec Record) (don
 		j.Now(true, "%v", a.wayOut(ctx, op, errors.New(why)))
 		return false, nil
 	}
-	n, p, err := a.primary(ctx, op, rec)
-	if err == nil && a.copyFromRepository(ctx, op, j, n, p) {
+	switch n, p, err := a.primary(ctx, op, rec); {
+	case err == nil && a.copyFromRepository(ctx, op, j, n, p):
 		return true, nil
-	} else if err == nil {
+	case err == nil:
 		return true, a.copyFrom(ctx, op, j, n)
-	}
-	if rec.Primary == "" {
+	case rec.Primary == "":
 		j.Now(true, "%s", a.instance(op).BeforeFirst())
-		return false, nil
-	}
-	if rec.Primary == op.Node {
+	case rec.Primary == op.Node:
 		j.Now(true, "%s", a.instance(op).LastPrimaryEmpty(op.s.recordName()))
-		return false, nil
+	default:
+		j.Now(true, "%s is empty; waiting for a primary to copy from (%v)", op.s.data, err)
 	}
-	j.Now(true, "%s is empty; waiting for a primary to copy from (%v)", op.s.data, err)
 	return false, nil
 }
 
@@ -475,6 +472,11 @@ func (a *Agent) marked(ctx context.Context, op operation, n Node, p peer) (bool,
 // copier is the name under which copies are made.
 const copier = "holdfast_copy"
 
+// copySource is the connection string of a copy or a rewind, which must not fail because logins to a busy primary are slow.
+func (a *Agent) copySource(op operation, n Node) string {
+	return op.s.following(copier, n.Address, a.port(op.s)) + " connect_timeout=30"
+}
+
 // copyFrom replaces the data by a copy of the primary's.
 func (a *Agent) copyFrom(ctx context.Context, op operation, j *job, n Node) error {
 	j.Now(true, "the data is being copied from %s", n.Name)
@@ -482,7 +484,6 @@ func (a *Agent) copyFrom(ctx context.Context, op operation, j *job, n Node) erro
 	if err != nil {
 		return err
 	}
-	source := op.s.following(copier, n.Address, a.port(op.s))
 	restore := keepSettings(op.s.data, o, alteredFile)
 	for tries := 1; ; tries++ {
 		if err := errors.Join(a.checkTablespaces(ctx, op, n), a.writePassword(op.s)); err != nil {
@@ -498,7 +499,7 @@ func (a *Agent) copyFrom(ctx context.Context, op operation, j *job, n Node) erro
 		}
 		err := replicated.Replace(op.s.data, sign, o, func() error {
 			if err := intoEmpty(op.s.data, func(dir string) error {
-				_, err := o.Tell(ctx, op.s.program("pg_basebackup"), "--pgdata="+dir, "--dbname="+source, "--label="+copier, "--checkpoint=fast", "--wal-method=stream", "--no-password")
+				_, err := o.Tell(ctx, op.s.program("pg_basebackup"), "--pgdata="+dir, "--dbname="+a.copySource(op, n), "--label="+copier, "--checkpoint=fast", "--wal-method=stream", "--no-password")
 				return err
 			}); err != nil {
 				return err

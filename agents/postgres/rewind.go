@@ -105,6 +105,5 @@ func (a *Agent) recoverAlone(ctx context.Context, op operation) error {
 }
 
 func (a *Agent) runRewind(ctx context.Context, op operation, o owner, n Node) (output string, err error) {
-	source := op.s.following(copier, n.Address, a.port(op.s)) + " dbname=postgres"
-	return o.Tell(ctx, op.s.program("pg_rewind"), "--target-pgdata="+op.s.data, "--no-ensure-shutdown", "--source-server="+source)
+	return o.Tell(ctx, op.s.program("pg_rewind"), "--target-pgdata="+op.s.data, "--no-ensure-shutdown", "--source-server="+a.copySource(op, n)+" dbname=postgres")
 }
