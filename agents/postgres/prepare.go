@@ -484,7 +484,7 @@ func (a *Agent) copyFrom(ctx context.Context, op operation, j *job, n Node) erro
 	if err != nil {
 		return err
 	}
-	restore := keepSettings(op.s.data, o, alteredFile)
+	source, restore := a.copySource(op, n), keepSettings(op.s.data, o, alteredFile) // both read files that the copy may remove
 	for tries := 1; ; tries++ {
 		if err := errors.Join(a.checkTablespaces(ctx, op, n), a.writePassword(op.s)); err != nil {
 			return err
@@ -499,7 +499,7 @@ func (a *Agent) copyFrom(ctx context.Context, op operation, j *job, n Node) erro
 		}
 		err := replicated.Replace(op.s.data, sign, o, func() error {
 			if err := intoEmpty(op.s.data, func(dir string) error {
-				_, err := o.Tell(ctx, op.s.program("pg_basebackup"), "--pgdata="+dir, "--dbname="+a.copySource(op, n), "--label="+copier, "--checkpoint=fast", "--wal-method=stream", "--no-password")
+				_, err := o.Tell(ctx, op.s.program("pg_basebackup"), "--pgdata="+dir, "--dbname="+source, "--label="+copier, "--checkpoint=fast", "--wal-method=stream", "--no-password")
 				return err
 			}); err != nil {
 				return err
