@@ -184,7 +184,7 @@ func (a *Agent) monitor(ctx context.Context, op operation) error {
 		return errors.New(why) // the next start makes a copy
 	}
 	_, halted := a.observe(ctx, op, c)
-	switch behind, locked := op.hold.view.behind.Lasts(), op.hold.view.locked.Lasts(); {
+	switch behind, locked, stalled := op.hold.view.behind.Lasts(), op.hold.view.locked.Lasts(), cmp.Or(halted, op.hold.view.backlog.String()); {
 	case full != "":
 		return replicated.Says(agents.Degraded, "%s: this replica cannot keep up with the primary", full)
 	case flaw != "":
@@ -193,10 +193,8 @@ func (a *Agent) monitor(ctx context.Context, op operation) error {
 		return replicated.Says(agents.Degraded, "%s", locked)
 	case behind != "":
 		return replicated.Says(agents.Degraded, "this replica is not replicating: %s", behind)
-	case halted != "":
-		return replicated.Says(agents.Degraded, "%s", halted)
-	case op.hold.view.backlog.String() != "":
-		return replicated.Says(agents.Degraded, "%s", op.hold.view.backlog.String())
+	case stalled != "":
+		return replicated.Says(agents.Degraded, "%s", stalled)
 	case others != "":
 		return replicated.Says(agents.Degraded, "a failover may not be possible: %s", others)
 	case byHand != "":
