@@ -104,6 +104,7 @@ func (a *Agent) recoverAlone(ctx context.Context, op operation) error {
 	return err
 }
 
+// runRewind turns JIT off, because the primary would spend far more time compiling the query that lists its files than running it.
 func (a *Agent) runRewind(ctx context.Context, op operation, o owner, n Node) (output string, err error) {
-	return o.Tell(ctx, op.s.program("pg_rewind"), "--target-pgdata="+op.s.data, "--no-ensure-shutdown", "--source-server="+a.copySource(op, n)+" dbname=postgres")
+	return o.Tell(ctx, op.s.program("pg_rewind"), "--target-pgdata="+op.s.data, "--no-ensure-shutdown", "--source-server="+a.copySource(op, n)+" dbname=postgres options=--jit=off")
 }
