@@ -42,16 +42,14 @@ type hold struct {
 	locksSeen  time.Time  // when a replica last looked for locks
 	link       replicated.Link
 	surveying  sync.Mutex // held while the other servers are asked
-	surveyed   time.Time  // when they were
 
 	reconnect bool      // the cause of a replica's last error may be gone
 	counters  *counters // a primary's GTID state in the last round
 
-	comparing  sync.Mutex // held during a comparison in the background; guards the next four fields
-	comparedAt time.Time
-	harmful    string // the position at which errant transactions were found to change data
-	drift      mysqlconn.Drift
-	sampled    string // the launch and the term to which drift belongs
+	comparing sync.Mutex // held during a comparison in the background; guards the next three fields
+	harmful   string     // the position at which errant transactions were found to change data
+	drift     mysqlconn.Drift
+	sampled   string // the launch and the term to which drift belongs
 
 	attached atomic.Pointer[string] // the password with which this replica follows, as far as this program knows
 

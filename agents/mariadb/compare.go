@@ -146,16 +146,11 @@ func (a *Agent) admit(ctx context.Context, op operation, c session, n Node) erro
 
 // keepComparing starts a replica's next comparison when it is due. An unreachable primary must not hold up the watch.
 func (a *Agent) keepComparing(op operation) {
-	if !op.hold.comparing.TryLock() {
+	if op.hold.justRefused() || replicated.NoRoom(op.s.data) != "" || !op.hold.comparing.TryLock() {
 		return
 	}
-	if time.Since(op.hold.comparedAt) < surveyEvery || op.hold.justRefused() || replicated.NoRoom(op.s.data) != "" {
-		op.hold.comparing.Unlock()
-		return
-	}
-	op.hold.comparedAt = time.Now()
 	go func() {
-		defer op.hold.comparing.Unlock()
+		defer rest(&op.hold.comparing)
 		if err := a.compareAgain(op); err != nil {
 			op.log.Debug("cannot compare the data with the primary's", "error", err)
 		}

@@ -86,10 +86,9 @@ func surveysLeaveOneConnection(t *testing.T, primary, replica *instance, _ *memb
 		return primary.answers(t, "SELECT SUM(state = 'Commit') > 0 FROM information_schema.PROCESSLIST") == "1"
 	})
 	op := primary.operation(t.Context(), primary.req, *primary.holds.Of(primary.req.Resource).latest.Load())
-	for range 3 {
+	for range 4 { // the first call may fall into the pause after the watch's last survey
 		primary.survey(op)
 		op.hold.surveying.Lock() // the survey has ended
-		op.hold.surveyed = time.Time{}
 		op.hold.surveying.Unlock()
 	}
 	if got := primary.answers(t, "SELECT COUNT(*) FROM information_schema.PROCESSLIST WHERE info = 'SHOW BINARY LOGS'"); got != "1" {

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/holdfast-ha/holdfast/agents"
@@ -233,6 +234,9 @@ func (c session) noteBacklog(ctx context.Context, op operation, status map[strin
 // surveyEvery is how often a server asks the others whether they would answer it in a failover.
 const surveyEvery = 2 * time.Second
 
+// rest releases the lock of a background task after a pause. Each run logs in anew, so a busy server needs that pause.
+func rest(task *sync.Mutex) { time.AfterFunc(surveyEvery, task.Unlock) }
+
 // survey notes which of the other servers does not let this node in: while replicas stay connected,
 // a password that was changed shows nowhere else, and nobody could take over.
 // A primary also measures the lags.
@@ -240,14 +244,9 @@ func (a *Agent) survey(op operation) {
 	if !op.hold.surveying.TryLock() {
 		return
 	}
-	if time.Since(op.hold.surveyed) < surveyEvery {
-		op.hold.surveying.Unlock()
-		return
-	}
-	op.hold.surveyed = time.Now()
 	a.tendLog(op)
 	go func() {
-		defer op.hold.surveying.Unlock()
+		defer rest(&op.hold.surveying)
 		ctx, cancel := context.WithTimeout(context.Background(), surveyEvery)
 		defer cancel()
 		if err := a.instance(op).ReportKept(ctx, time.Now()); err != nil {
@@ -288,7 +287,7 @@ func (a *Agent) forgetPrimary(op operation) {
 		return
 	}
 	go func() {
-		defer op.hold.forgetting.Unlock()
+		defer rest(&op.hold.forgetting)
 		ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
 		defer cancel()
 		c, err := a.local(ctx, op.s)
