@@ -22,14 +22,6 @@ func (c session) configError(ctx context.Context) string {
 	return fmt.Sprintf("%s: until that is corrected the server %s, and cannot reload settings, so commits will hang after a failover or the loss of a replica", rows[0][0], agents.CannotRestart)
 }
 
-// misconfigured describes any error in the configuration of a running server, or is "".
-func (a *Agent) misconfigured(ctx context.Context, op operation, c session) string {
-	if why := c.configError(ctx); why != "" {
-		return why
-	}
-	return a.invalidValue(ctx, op, c)
-}
-
 // reloadIfStale repeats a reload that the server has ignored, once its files are valid again.
 func (c session) reloadIfStale(ctx context.Context, name string) error {
 	_, err := c.rows(ctx, "SELECT pg_reload_conf() FROM pg_file_settings WHERE name = '"+name+"' AND applied AND setting <> current_setting('"+name+"')")

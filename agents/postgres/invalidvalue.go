@@ -18,11 +18,14 @@ import (
 // verdict is what "postgres -C" said of a configuration with these errors in pg_file_settings.
 type verdict struct{ errors, why string }
 
-// invalidValue describes a value with which the running server could not start again, or is "".
-func (a *Agent) invalidValue(ctx context.Context, op operation, c session) string {
+// misconfigured describes any error in the configuration of a running server, or is "".
+func (a *Agent) misconfigured(ctx context.Context, op operation, c session) string {
 	rows, err := c.rows(ctx, "SELECT sourcefile, sourceline, name, setting FROM pg_file_settings WHERE error IS NOT NULL")
 	if err != nil || len(rows) == 0 {
 		return ""
+	}
+	if why := c.configError(ctx); why != "" {
+		return why
 	}
 	if last := op.hold.verdict.Load(); last != nil && last.errors == fmt.Sprint(rows) { // a watch asks four times a second
 		return last.why
