@@ -66,9 +66,9 @@ func keepsOnlyDataThatMayBeUnique(t *testing.T, n1, n2 *machine) {
 		t.Fatal("an orderly restart has kept", kept)
 	}
 
+	n1.unwatch() // otherwise it could record that the detached replica must not take over
 	n2.unwatch()
 	must(t, n2.run("REPLICAOF 127.0.0.1 0"))
-	n1.unwatch()
 	n1.write("tail")
 	n1.powerOff()
 	n2.do(agents.Promote)
