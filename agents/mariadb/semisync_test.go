@@ -88,7 +88,7 @@ func surveysLeaveOneConnection(t *testing.T, primary, replica *instance, _ *memb
 	op := primary.operation(t.Context(), primary.req, *primary.holds.Of(primary.req.Resource).latest.Load())
 	for range 4 { // the first call may fall into the pause after the watch's last survey
 		primary.survey(op)
-		op.hold.surveying.Lock() // the survey has ended
+		testenv.Await(t, "the survey has ended", op.hold.surveying.TryLock)
 		op.hold.surveying.Unlock()
 	}
 	if got := primary.answers(t, "SELECT COUNT(*) FROM information_schema.PROCESSLIST WHERE info = 'SHOW BINARY LOGS'"); got != "1" {
