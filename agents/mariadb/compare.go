@@ -150,7 +150,7 @@ func (a *Agent) keepComparing(op operation) {
 		return
 	}
 	go func() {
-		defer rest(&op.hold.comparing)
+		defer unlockAfterPause(&op.hold.comparing)
 		if err := a.compareAgain(op); err != nil {
 			op.log.Debug("cannot compare the data with the primary's", "error", err)
 		}

@@ -234,8 +234,8 @@ func (c session) noteBacklog(ctx context.Context, op operation, status map[strin
 // surveyEvery is how often a server asks the others whether they would answer it in a failover.
 const surveyEvery = 2 * time.Second
 
-// rest releases the lock of a background task after a pause. Each run logs in anew, so a busy server needs that pause.
-func rest(task *sync.Mutex) { time.AfterFunc(surveyEvery, task.Unlock) }
+// unlockAfterPause delays the next run of a background task. Each run opens new connections, which load a busy server.
+func unlockAfterPause(task *sync.Mutex) { time.AfterFunc(surveyEvery, task.Unlock) }
 
 // survey notes which of the other servers does not let this node in: while replicas stay connected,
 // a password that was changed shows nowhere else, and nobody could take over.
@@ -246,7 +246,7 @@ func (a *Agent) survey(op operation) {
 	}
 	a.tendLog(op)
 	go func() {
-		defer rest(&op.hold.surveying)
+		defer unlockAfterPause(&op.hold.surveying)
 		ctx, cancel := context.WithTimeout(context.Background(), surveyEvery)
 		defer cancel()
 		if err := a.instance(op).ReportKept(ctx, time.Now()); err != nil {
@@ -287,7 +287,7 @@ func (a *Agent) forgetPrimary(op operation) {
 		return
 	}
 	go func() {
-		defer rest(&op.hold.forgetting)
+		defer unlockAfterPause(&op.hold.forgetting)
 		ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
 		defer cancel()
 		c, err := a.local(ctx, op.s)

@@ -18,10 +18,13 @@ var (
 
 // parseSetting reads a line in the syntax of postgresql.conf. The name is "" if the line sets nothing.
 func parseSetting(line string) (name, value string) {
-	if strings.HasPrefix(strings.TrimSpace(line), "#") || !assignment().MatchString(line) { // most lines are comments
+	if strings.HasPrefix(strings.TrimSpace(line), "#") { // most lines are comments
 		return "", ""
 	}
 	m := assignment().FindStringSubmatch(line)
+	if m == nil {
+		return "", ""
+	}
 	if m[2][0] != '\'' {
 		return m[1], m[2]
 	}
