@@ -222,8 +222,10 @@ func (c session) identify(ctx context.Context) (peer, error) {
 	return p, nil
 }
 
-// ask is identify on a connection of its own.
+// ask is identify on a connection of its own. It waits for at most 3 s.
 func (s *settings) ask(ctx context.Context, address, port string) (peer, error) {
+	ctx, cancel := context.WithTimeout(ctx, 3*time.Second)
+	defer cancel()
 	c, err := s.remote(ctx, address, port)
 	if err != nil {
 		return peer{}, err

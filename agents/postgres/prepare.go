@@ -217,9 +217,7 @@ func (a *Agent) leader(ctx context.Context, op operation, running bool) string {
 	if !n.Online {
 		return ""
 	}
-	short, cancel := context.WithTimeout(ctx, 3*time.Second)
-	defer cancel()
-	p, err := op.s.ask(short, n.Address, a.port(op.s))
+	p, err := op.s.ask(ctx, n.Address, a.port(op.s))
 	if err != nil {
 		return ""
 	}
@@ -305,9 +303,7 @@ func (a *Agent) primary(ctx context.Context, op operation, rec Record) (n Node, 
 	case !known:
 		return n, p, fmt.Errorf("the primary was on %s, which is not a cluster member", rec.Primary)
 	}
-	short, cancel := context.WithTimeout(ctx, 3*time.Second)
-	defer cancel()
-	if p, err = op.s.ask(short, n.Address, a.port(op.s)); err != nil {
+	if p, err = op.s.ask(ctx, n.Address, a.port(op.s)); err != nil {
 		return n, p, primaryError{n.Name, err}
 	}
 	if p.replica {

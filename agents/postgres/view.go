@@ -20,6 +20,8 @@ type view struct {
 
 	receiver string    // the process that receives from the primary
 	quiet    time.Time // since when a replica follows nobody
+	attached time.Time // when the watch last pointed the replica to a primary
+	examined time.Time // when the last search for the cause of a silence ended; used by the watch alone
 	why      string    // why it can not follow the primary
 	gone     bool      // the primary has not kept what it lacks, so that only a new copy helps
 
@@ -128,10 +130,17 @@ func (v *view) silent(receiver string, now time.Time) (silence time.Duration, fo
 	return now.Sub(v.quiet), false
 }
 
+func (v *view) attach() {
+	v.mu.Lock()
+	defer v.mu.Unlock()
+	v.attached = time.Now()
+}
+
+// longSilent reports whether a replica receives nothing, although its WAL receiver has had the time to connect.
 func (v *view) longSilent() bool {
 	v.mu.Lock()
 	defer v.mu.Unlock()
-	return !v.quiet.IsZero() && time.Since(v.quiet) >= quietLimit
+	return !v.quiet.IsZero() && min(time.Since(v.quiet), time.Since(v.attached)) >= quietLimit
 }
 
 func (v *view) behind(lag uint64, now time.Time) {

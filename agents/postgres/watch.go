@@ -337,8 +337,11 @@ func (a *Agent) follow(ctx context.Context, op operation, c session, r *running,
 	if err != nil {
 		return err
 	}
-	if _, err := a.command(op.s, r, op.replicaOrders(a.leader(ctx, op, true))); err != nil {
+	leader := a.leader(ctx, op, true)
+	if changed, err := a.command(op.s, r, op.replicaOrders(leader)); err != nil {
 		return err
+	} else if changed && leader != "" {
+		op.hold.view.attach()
 	}
 	if why := op.hold.view.astray(); why != "" {
 		tell("%s", why)
@@ -390,10 +393,8 @@ func (a *Agent) follow(ctx context.Context, op operation, c session, r *running,
 	if err := op.hold.view.link.Tell(ctx, a.instance(op), rec.Primary, follows || silence == 0 && op.isDelayed(), time.Now()); err != nil {
 		return err
 	}
-	if silence < quietLimit || op.hold.view.lost() || a.held(op) != "" {
-		return nil
-	}
-	if noRoom(op.s.data) != "" { // it can not even fetch a timeline's history, so its silence says nothing of the data
+	// On a full disk, a replica cannot even fetch a timeline's history, so its silence says nothing about the data.
+	if silence < quietLimit || op.hold.view.lost() || a.held(op) != "" || noRoom(op.s.data) != "" {
 		return nil
 	}
 	if conflict.pid != "" && len(rec.May) == 0 && !rec.standby {
@@ -404,9 +405,12 @@ func (a *Agent) follow(ctx context.Context, op operation, c session, r *running,
 	if err := c.enforceSettings(ctx, op, "primary_conninfo"); err != nil {
 		return err
 	}
-	if why, gone := a.whyNot(ctx, op, c, rec); why != "" {
-		op.hold.view.stray(why, gone)
-		tell("%s", why)
+	if op.hold.view.longSilent() && time.Since(op.hold.view.examined) >= quietLimit { // whyNot logs in to the primary several times
+		if why, gone := a.whyNot(ctx, op, c, rec); why != "" {
+			op.hold.view.stray(why, gone)
+			tell("%s", why)
+		}
+		op.hold.view.examined = time.Now()
 	}
 	return nil
 }
